@@ -5,8 +5,9 @@ import { syncedWriteMbPerSecond } from '../../machine.ts'
 import { Backlog } from './backlog.ts'
 import { cpuMetric, HIGHER, type Benchmark, type Metric } from './benchmark.ts'
 import type { KafkaClients } from './clients.ts'
-import { DIR, type TopicShape } from './compared-cluster.ts'
+import { DIR, type ComparedCluster, type TopicShape } from './compared-cluster.ts'
 import { LARGE_BATCHES, measureLoad, SUSTAINED, type Load } from './load.ts'
+import { withReno } from './network.ts'
 import { reduced, shortened } from './options.ts'
 import { flushPageCache, withTopic } from './topics.ts'
 
@@ -34,6 +35,17 @@ export function lightBenchmarks(clients: KafkaClients): Record<string, Benchmark
     records: reduced(500_000),
     load: { bytes: 1024, settings: LARGE_BATCHES }
   })
+  const fetch = {
+    title: 'Fetch from the page cache without decoding records',
+    metrics: METRICS,
+    fixture: backlog,
+    run: async (side: ComparedCluster) => measureLoad(await backlog.on(side), { ...LIGHT, consumers: 1 }, SUSTAINED),
+    limit: async () => {
+      const seconds = String(shortened(LIMIT_SECONDS))
+      const { bytesPerSecond } = await clients.client('loopback', `${DIR}/loopback`, String(BROKERS), seconds)
+      return bytesPerSecond! / MIB
+    }
+  }
   return {
     'light-produce': {
       title: 'Produce prebuilt requests, RF 3, 128 KiB batches: only Weir fsyncs',
@@ -47,16 +59,13 @@ export function lightBenchmarks(clients: KafkaClients): Record<string, Benchmark
         return ((await syncedWriteMbPerSecond(DIR, shortened(LIMIT_SECONDS))) * 1e6) / MIB / BROKERS
       }
     },
-    'light-fetch': {
-      title: 'Fetch from the page cache without decoding records',
-      metrics: METRICS,
-      fixture: backlog,
-      run: async (side) => measureLoad(await backlog.on(side), { ...LIGHT, consumers: 1 }, SUSTAINED),
-      limit: async () => {
-        const seconds = String(shortened(LIMIT_SECONDS))
-        const { bytesPerSecond } = await clients.client('loopback', `${DIR}/loopback`, String(BROKERS), seconds)
-        return bytesPerSecond! / MIB
-      }
+    'light-fetch': fetch,
+    'light-fetch-reno': {
+      ...fetch,
+      title: `${fetch.title}, with Reno as the TCP congestion control`,
+      isOptional: true,
+      run: (side) => withReno(() => fetch.run(side)),
+      limit: () => withReno(fetch.limit)
     }
   }
 }

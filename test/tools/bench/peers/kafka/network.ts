@@ -2,10 +2,12 @@
 
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
+import { readFileSync, writeFileSync } from 'node:fs'
 
 import { repoPath } from '../../../../support/paths.ts'
 
 const MARKER = '--in-private-network'
+const CONGESTION_CONTROL = '/proc/sys/net/ipv4/tcp_congestion_control'
 const UNSHARE_ARGUMENTS = [
   '--net',
   ...(process.getuid?.() === 0 ? [] : ['--map-root-user']),
@@ -32,4 +34,16 @@ export async function rerunInPrivateNetwork(): Promise<number | undefined> {
 export function delayedLink(roundTripMs: number): string[] {
   if (!process.argv.includes(MARKER)) throw new Error('a delayed link needs Linux with `unshare --net` and `ip`')
   return ['python3', repoPath('test/tools/bench/peers/kafka/delayed-link.py'), String(roundTripMs)]
+}
+
+/** The connections that `run` opens use Reno, which every network namespace may select and which does not pace. */
+export async function withReno<T>(run: () => Promise<T>): Promise<T> {
+  if (!process.argv.includes(MARKER)) throw new Error('selecting Reno needs Linux with `unshare --net` and `ip`')
+  const previous = readFileSync(CONGESTION_CONTROL)
+  writeFileSync(CONGESTION_CONTROL, 'reno')
+  try {
+    return await run()
+  } finally {
+    writeFileSync(CONGESTION_CONTROL, previous)
+  }
 }
