@@ -11,6 +11,7 @@ import { LocalCluster } from '../../../src/cli/local/local-cluster.ts'
 import { connect } from '../../../src/client/index.ts'
 import type { Weir } from '../../../src/client/types.ts'
 import { until } from '../../support/ledger.ts'
+import { untilBackedUp } from '../../support/restore-point.ts'
 import { skip } from '../interop/external-program.ts'
 import { buildEarlierRelease, EARLIER_RELEASES } from './earlier-release/build.ts'
 import { rollNodes } from './earlier-release/roll.ts'
@@ -103,11 +104,7 @@ describe('expired jobs in a bucket of release 0.4 @slow', () => {
     try {
       await use({ release: built.directory }, async (weir) => {
         await leaveIdleQueue(weir)
-        const sentMs = Date.now()
-        await until(async () => {
-          const { newest } = await weir.admin.describeBackup()
-          return (newest?.timeMs ?? 0) > sentMs ? undefined : 'no newer restore point'
-        }, WAIT_MS)
+        await untilBackedUp(weir.admin)
       })
       await use({}, async (weir) => {
         const { admin } = weir

@@ -5,21 +5,11 @@ import { pathToFileURL } from 'node:url'
 import { expect } from 'chai'
 
 import { connect } from '../../../src/client/index.ts'
-import type { Admin } from '../../../src/client/types.ts'
-import { until } from '../../support/ledger.ts'
+import { untilBackedUp } from '../../support/restore-point.ts'
 import { scratch } from '../../support/scratch.ts'
 import { secureCluster } from '../../support/secure-cluster.ts'
 
 const RECORDS = 40
-
-async function backUp(admin: Admin): Promise<void> {
-  const writtenMs = performance.now()
-  await until(async () => {
-    const elapsedMs = performance.now() - writtenMs
-    const { ageMeasured, ageMs } = await admin.describeBackup()
-    return ageMeasured && ageMs < elapsedMs ? undefined : `the backup is ${ageMs} ms old`
-  }, 60_000)
-}
 
 describe('restoring a secured cluster', function () {
   this.timeout(180_000)
@@ -62,7 +52,7 @@ describe('restoring a secured cluster', function () {
     for (let index = 0; index < RECORDS; index++)
       await producer.send({ topic: 'open', value: Buffer.alloc(500_000, index) })
     await producer.send({ topic: 'secret', value: 's' })
-    await backUp(old.admin)
+    await untilBackedUp(old.admin)
     await closeAll()
 
     const next = await start(from)
@@ -97,7 +87,7 @@ describe('restoring a secured cluster', function () {
       { ...prefix, resourceName: 'app.', principal: 'User:app' },
       { ...prefix, resourceName: 'public.', principal: 'User:*' }
     ])
-    await backUp(admin)
+    await untilBackedUp(admin)
     const app = (await logIn('app', 'app-password')).admin
     const restore = (topic: string, newName: string) => app.restoreTopic(topic, { newName }).catch(String)
     expect(await restore('secret', 'app.secret')).to.match(/not authorized/)

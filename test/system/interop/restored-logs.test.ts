@@ -9,6 +9,7 @@ import { pathToFileURL } from 'node:url'
 import type { Weir } from '../../../src/client/types.ts'
 import { startCluster, type Cluster } from '../../../src/testing/cluster.ts'
 import { until } from '../../support/ledger.ts'
+import { untilBackedUp } from '../../support/restore-point.ts'
 import { scratch } from '../../support/scratch.ts'
 import { SELECTED } from './clients.ts'
 import { skip } from './external-program.ts'
@@ -29,22 +30,13 @@ describe('interop: a restored log with gaps', function () {
   let cluster: Cluster
   let weir: Weir
 
-  async function backUp(): Promise<void> {
-    const startMs = performance.now()
-    await until(async () => {
-      const elapsedMs = performance.now() - startMs
-      const { ageMeasured, ageMs } = await weir.admin.describeBackup()
-      return ageMeasured && ageMs < elapsedMs ? undefined : `the backup is ${ageMs} ms old`
-    }, 60_000)
-  }
-
   /** The records are large enough to stay in a pack of their own. */
   async function upload(sender: Pick<ReturnType<Weir['producer']>, 'send'>, key: string, count = 1): Promise<void> {
-    await backUp()
+    await untilBackedUp(weir.admin)
     times.set(key, Date.now())
     const record = { topic: 't', key, value: key.padEnd(80_000) }
     await Promise.all(Array.from({ length: count }, () => sender.send(record)))
-    await backUp()
+    await untilBackedUp(weir.admin)
   }
 
   before(async () => {

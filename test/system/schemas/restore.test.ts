@@ -6,18 +6,13 @@ import { expect } from 'chai'
 
 import type { Weir } from '../../../src/client/types.ts'
 import { startCluster } from '../../../src/testing/cluster.ts'
-import { until } from '../../support/ledger.ts'
+import { untilBackedUp } from '../../support/restore-point.ts'
 import { scratch } from '../../support/scratch.ts'
 import { avro, contentsOf, errorCodeOf, fillRegistry } from './sample-registry.ts'
 
 /** Resolves with a point that has everything that is committed. */
 async function backUp({ admin }: Weir) {
-  const startMs = performance.now()
-  await until(async () => {
-    const elapsedMs = performance.now() - startMs
-    const { ageMeasured, ageMs } = await admin.describeBackup()
-    return ageMeasured && ageMs < elapsedMs ? undefined : `the backup is ${ageMs} ms old`
-  }, 60_000)
+  await untilBackedUp(admin)
   return { atMs: Date.now() }
 }
 
