@@ -1,6 +1,6 @@
 # Builds the Weir image. Run this in the root of the repository:
 #
-#   docker build -f deploy/Dockerfile -t weir:0.5.0 .
+#   docker build -f deploy/Dockerfile -t weir:0.6.0 .
 
 ARG BASE=node:24-slim
 

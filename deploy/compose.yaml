@@ -1,6 +1,6 @@
 # Three controllers and three brokers on one machine, without security. Run this in the root of the repository:
 #
-#   docker build -f deploy/Dockerfile -t weir:0.5.0 .
+#   docker build -f deploy/Dockerfile -t weir:0.6.0 .
 #   docker compose -f deploy/compose.yaml up --wait
 #
 #                   From the host              From a container on this network
@@ -10,7 +10,7 @@
 name: weir
 
 x-node: &node
-  image: ${WEIR_IMAGE:-weir:0.5.0}
+  image: ${WEIR_IMAGE:-weir:0.6.0}
   # The image is built locally. An image with the same name in a registry is not Weir's.
   pull_policy: never
   restart: unless-stopped

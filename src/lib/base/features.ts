@@ -77,7 +77,10 @@ export const FEATURE_LEVELS = {
   /** Every broker serves gRPC calls through its Kafka listener. */
   tunnel: 4,
   /** A delivery state may have ranges whose due times have not been read. */
-  unscannedRanges: 4
+  unscannedRanges: 4,
+
+  /** A coordinator keeps a member that has detached from its stream until its session expires. */
+  subscriberHandover: 5
 } as const
 
 /** True if the finalized level of a metadata image includes `feature`. */

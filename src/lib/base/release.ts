@@ -1,7 +1,7 @@
 // The version of this release. It is a constant because bundled code cannot read package.json.
 
 /** Must equal the version in package.json, which test/unit/controller/feature-levels.test.ts checks. */
-export const RELEASE_VERSION = '0.5.0'
+export const RELEASE_VERSION = '0.6.0'
 
 /** The release that a node reports to the controllers. */
 export interface NodeRelease {

@@ -8,7 +8,7 @@ import { fault, type Fault } from '../base/error-code.ts'
 import { RELEASE_VERSION, UNREPORTED_RELEASE, type NodeRelease } from '../base/release.ts'
 
 /** The oldest release that supports each level, starting at level 1. To add a level, append its release. */
-const FIRST_RELEASES: readonly string[] = ['0.2', '0.3', '0.4', '0.5']
+const FIRST_RELEASES: readonly string[] = ['0.2', '0.3', '0.4', '0.5', '0.6']
 
 /** The level of a cluster that has no feature level record, and of a node that does not report its level. */
 export const OLDEST_FEATURE_LEVEL = UNREPORTED_RELEASE.featureLevel

@@ -40,10 +40,12 @@ function testMixedReleases(from: EarlierRelease): void {
     if ('missing' in built) return skip(this, built.missing)
     earlier = built.directory
   })
-  const earlierModule = <T>(path: string) => import(pathToFileURL(join(earlier, 'dist', path)).href) as Promise<T>
+  /** Releases before 0.5 have the folders of src/lib directly in src. */
+  const library = level < 4 ? 'dist/src' : 'dist/src/lib'
+  const earlierModule = <T>(path: string) => import(pathToFileURL(join(earlier, library, path)).href) as Promise<T>
 
   it(`agree on the topic settings that are allowed at feature level ${level}`, async () => {
-    const old = await earlierModule<{ checkTopicConfigs: typeof checkTopicConfigs }>('src/config/admin-keys.js')
+    const old = await earlierModule<{ checkTopicConfigs: typeof checkTopicConfigs }>('config/admin-keys.js')
     const common = ['', 'true', 'false', '0:1', '*', '0.5', '64MB', '10s', '9223372036854775807']
     const numbers = [-2, -1, 0, 1, 3, 9, 23, 24, 60, 61, 32_767, 32_768, 2 ** 23, 2 ** 23 + 1]
     for (const [name, key] of Object.entries(ADMIN_KEYS.topic)) {
@@ -59,7 +61,7 @@ function testMixedReleases(from: EarlierRelease): void {
   })
 
   it(`agree on the broker settings that can be stored at feature level ${level}`, async () => {
-    const old = await earlierModule<{ ADMIN_KEYS: typeof ADMIN_KEYS }>('src/config/admin-keys.js')
+    const old = await earlierModule<{ ADMIN_KEYS: typeof ADMIN_KEYS }>('config/admin-keys.js')
     const stored = Object.entries(old.ADMIN_KEYS.broker).filter(([, key]) => key.dynamic === true)
     const allowed = Object.entries(ADMIN_KEYS.broker)
       .filter(([, key]) => key.dynamic === true && (key.featureLevel ?? level) <= level)
@@ -75,9 +77,9 @@ function testMixedReleases(from: EarlierRelease): void {
 
   it(`agree on a snapshot with every record of feature level ${level}`, async () => {
     const old = await earlierModule<{ decodeSnapshot(bytes: Uint8Array, offset: number): unknown }>(
-      'src/metadata/snapshot.js'
+      'metadata/snapshot.js'
     )
-    const oldImage = await earlierModule<{ imageHash(image: unknown): string }>('src/metadata/image.js')
+    const oldImage = await earlierModule<{ imageHash(image: unknown): string }>('metadata/image.js')
     const image = replayed(
       EACH_KIND.filter((record) => featureLevelOf(record) <= level).map((record) =>
         record.kind === 'featureLevel' ? { ...record, level } : record

@@ -19,7 +19,8 @@ export interface EarlierRelease {
 export const EARLIER_RELEASES: readonly EarlierRelease[] = [
   { name: '0.2', commit: '4932578', version: '', featureLevel: 1 },
   { name: '0.3', commit: '7fd74f0', version: '0.3.0', featureLevel: 2 },
-  { name: '0.4', commit: 'e707551', version: '0.4.0', featureLevel: 3 }
+  { name: '0.4', commit: 'e707551', version: '0.4.0', featureLevel: 3 },
+  { name: '0.5', commit: 'b2cbf26', version: '0.5.0', featureLevel: 4 }
 ]
 
 const BUILD_MS = 280_000
