@@ -13,10 +13,12 @@ import type { RecordPosition as _weir_v1_RecordPosition, RecordPosition__Output 
 import type { RecordsClient as _weir_v1_RecordsClient, RecordsDefinition as _weir_v1_RecordsDefinition } from './weir/v1/Records.ts';
 import type { StartOffset as _weir_v1_StartOffset, StartOffset__Output as _weir_v1_StartOffset__Output } from './weir/v1/StartOffset.ts';
 import type { Status as _weir_v1_Status, Status__Output as _weir_v1_Status__Output } from './weir/v1/Status.ts';
+import type { SubscribeAssignment as _weir_v1_SubscribeAssignment, SubscribeAssignment__Output as _weir_v1_SubscribeAssignment__Output } from './weir/v1/SubscribeAssignment.ts';
 import type { SubscribeNotice as _weir_v1_SubscribeNotice, SubscribeNotice__Output as _weir_v1_SubscribeNotice__Output } from './weir/v1/SubscribeNotice.ts';
 import type { SubscribeOpen as _weir_v1_SubscribeOpen, SubscribeOpen__Output as _weir_v1_SubscribeOpen__Output } from './weir/v1/SubscribeOpen.ts';
 import type { SubscribeRequest as _weir_v1_SubscribeRequest, SubscribeRequest__Output as _weir_v1_SubscribeRequest__Output } from './weir/v1/SubscribeRequest.ts';
 import type { SubscribeResponse as _weir_v1_SubscribeResponse, SubscribeResponse__Output as _weir_v1_SubscribeResponse__Output } from './weir/v1/SubscribeResponse.ts';
+import type { SubscribedPartition as _weir_v1_SubscribedPartition, SubscribedPartition__Output as _weir_v1_SubscribedPartition__Output } from './weir/v1/SubscribedPartition.ts';
 import type { Transaction as _weir_v1_Transaction, Transaction__Output as _weir_v1_Transaction__Output } from './weir/v1/Transaction.ts';
 
 type SubtypeConstructor<Constructor extends new (...args: any) => any, Subtype> = {
@@ -39,10 +41,12 @@ export interface ProtoGrpcType {
       Records: SubtypeConstructor<typeof grpc.Client, _weir_v1_RecordsClient> & { service: _weir_v1_RecordsDefinition }
       StartOffset: MessageTypeDefinition<_weir_v1_StartOffset, _weir_v1_StartOffset__Output>
       Status: MessageTypeDefinition<_weir_v1_Status, _weir_v1_Status__Output>
+      SubscribeAssignment: MessageTypeDefinition<_weir_v1_SubscribeAssignment, _weir_v1_SubscribeAssignment__Output>
       SubscribeNotice: MessageTypeDefinition<_weir_v1_SubscribeNotice, _weir_v1_SubscribeNotice__Output>
       SubscribeOpen: MessageTypeDefinition<_weir_v1_SubscribeOpen, _weir_v1_SubscribeOpen__Output>
       SubscribeRequest: MessageTypeDefinition<_weir_v1_SubscribeRequest, _weir_v1_SubscribeRequest__Output>
       SubscribeResponse: MessageTypeDefinition<_weir_v1_SubscribeResponse, _weir_v1_SubscribeResponse__Output>
+      SubscribedPartition: MessageTypeDefinition<_weir_v1_SubscribedPartition, _weir_v1_SubscribedPartition__Output>
       Transaction: MessageTypeDefinition<_weir_v1_Transaction, _weir_v1_Transaction__Output>
     }
   }

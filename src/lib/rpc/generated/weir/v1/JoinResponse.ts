@@ -11,7 +11,9 @@ export interface JoinResponse {
   'revoked'?: (_weir_v1_GroupPartition)[];
   'assigned'?: (_weir_v1_AssignedPartition)[];
   'heartbeat'?: (number);
+  'lost'?: (boolean);
   '_heartbeat'?: "heartbeat";
+  '_lost'?: "lost";
 }
 
 export interface JoinResponse__Output {
@@ -21,5 +23,7 @@ export interface JoinResponse__Output {
   'revoked': (_weir_v1_GroupPartition__Output)[];
   'assigned': (_weir_v1_AssignedPartition__Output)[];
   'heartbeat'?: (number);
+  'lost'?: (boolean);
   '_heartbeat'?: "heartbeat";
+  '_lost'?: "lost";
 }

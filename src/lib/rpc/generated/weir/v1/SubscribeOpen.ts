@@ -14,8 +14,18 @@ export interface SubscribeOpen {
   'readUncommitted'?: (boolean);
   'maxRecords'?: (number);
   'ackTimeoutMs'?: (number);
+  'paced'?: (boolean);
+  'assignments'?: (boolean);
+  'heartbeats'?: (boolean);
+  'clientId'?: (string);
+  'previousMemberId'?: (string);
   'start'?: "fromEnd"|"fromTimeMs";
   'until'?: "untilEnd"|"untilTimeMs";
+  '_paced'?: "paced";
+  '_assignments'?: "assignments";
+  '_heartbeats'?: "heartbeats";
+  '_clientId'?: "clientId";
+  '_previousMemberId'?: "previousMemberId";
 }
 
 export interface SubscribeOpen__Output {
@@ -29,6 +39,16 @@ export interface SubscribeOpen__Output {
   'readUncommitted': (boolean);
   'maxRecords': (number);
   'ackTimeoutMs': (number);
+  'paced'?: (boolean);
+  'assignments'?: (boolean);
+  'heartbeats'?: (boolean);
+  'clientId'?: (string);
+  'previousMemberId'?: (string);
   'start'?: "fromEnd"|"fromTimeMs";
   'until'?: "untilEnd"|"untilTimeMs";
+  '_paced'?: "paced";
+  '_assignments'?: "assignments";
+  '_heartbeats'?: "heartbeats";
+  '_clientId'?: "clientId";
+  '_previousMemberId'?: "previousMemberId";
 }

@@ -2,6 +2,7 @@
 
 import type { Record as _weir_v1_Record, Record__Output as _weir_v1_Record__Output } from '../../weir/v1/Record.ts';
 import type { SubscribeNotice as _weir_v1_SubscribeNotice, SubscribeNotice__Output as _weir_v1_SubscribeNotice__Output } from '../../weir/v1/SubscribeNotice.ts';
+import type { SubscribeAssignment as _weir_v1_SubscribeAssignment, SubscribeAssignment__Output as _weir_v1_SubscribeAssignment__Output } from '../../weir/v1/SubscribeAssignment.ts';
 import type { Long } from '@grpc/proto-loader';
 
 export interface SubscribeResponse {
@@ -12,6 +13,8 @@ export interface SubscribeResponse {
   'topicId'?: (string);
   'records'?: (_weir_v1_Record)[];
   'notice'?: (_weir_v1_SubscribeNotice | null);
+  'assignment'?: (_weir_v1_SubscribeAssignment | null);
+  '_assignment'?: "assignment";
 }
 
 export interface SubscribeResponse__Output {
@@ -22,4 +25,6 @@ export interface SubscribeResponse__Output {
   'topicId': (string);
   'records': (_weir_v1_Record__Output)[];
   'notice': (_weir_v1_SubscribeNotice__Output | null);
+  'assignment'?: (_weir_v1_SubscribeAssignment__Output | null);
+  '_assignment'?: "assignment";
 }
