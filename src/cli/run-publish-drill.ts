@@ -1,6 +1,4 @@
-// Runs the `publish` drill on a temporary cluster behind nginx, and formats its report.
-
-import { join } from 'node:path'
+// Runs the `publish` drill on a temporary cluster behind load balancers, and formats its report.
 
 import { runPublishTrials, type PublishDrillOptions } from '../drill/publish/publish-drill.ts'
 import { PUBLISH_VIOLATIONS, type PublishDrillReport } from '../drill/publish/publish-report.ts'
@@ -9,8 +7,8 @@ import { formatSpread } from '../drill/statistics.ts'
 import { systemClock, systemTimers } from '../lib/os/system.ts'
 import type { CommandRun } from './command-run.ts'
 import { withDrillCluster } from './drill-cluster.ts'
-import { checkNginxIsInstalled, withNginx } from './drill-proxy/nginx.ts'
-import { PlainClient } from './drill-proxy/plain-client.ts'
+import { checkNginxIsInstalled } from './drill-proxy/nginx.ts'
+import { withProxyClients } from './drill-proxy/proxy-clients.ts'
 import { startProgress } from './output/progress-bar.ts'
 import { keyValueTable } from './output/table.ts'
 
@@ -21,10 +19,9 @@ export function runPublishDrill(
 ): Promise<PublishDrillReport> {
   checkNginxIsInstalled()
   return withDrillCluster(run, { controllers: 1, brokers: 3 }, (cluster, interrupted) =>
-    withNginx(join(cluster.data, 'nginx'), cluster.bootstrap, async (address) => {
+    withProxyClients(cluster, async (clients) => {
       run.note(`ready in ${Math.round(cluster.readyMs)} ms; running ${options.trials} trials: ${script.about}`)
       const weir = await run.io.connect({ bootstrap: cluster.bootstrap, timeoutMs: 30_000 })
-      const client = new PlainClient(address, cluster.brokers)
       const progress = await startProgress({
         total: options.trials,
         what: script.name,
@@ -39,7 +36,7 @@ export function runPublishDrill(
           script,
           cluster,
           weir,
-          client,
+          ...clients,
           clock: systemClock(),
           timers: systemTimers(),
           onTrial: (trial, unavailableMs) => progress.update(trial, `unavailable ${Math.round(unavailableMs)} ms`)
@@ -47,7 +44,6 @@ export function runPublishDrill(
         return await Promise.race([trials, interrupted])
       } finally {
         progress.stop()
-        client.close()
         await weir.close()
       }
     })

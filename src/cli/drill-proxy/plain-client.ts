@@ -9,7 +9,7 @@ import { RECOVERY_MAX_MS } from '../../drill/polling.ts'
 import type { CallStatus, PublishSuccess, RecordsClient } from '../../drill/publish/records-client.ts'
 import type { PublishResponse, SubscribeResponse } from '../../lib/rpc/messages.ts'
 import { PROTO_DIRECTORY } from '../../lib/rpc/proto-files.ts'
-import { UPSTREAM_HEADER } from './nginx.ts'
+import { UPSTREAM_HEADER } from './proxy-process.ts'
 
 const SERVICE = 'weir.v1.Records'
 const SERVICE_CONFIG = {
@@ -26,7 +26,8 @@ const SERVICE_CONFIG = {
     }
   ]
 }
-const CLOSED: CallStatus = { status: 'CANCELLED', details: 'the client is closed' }
+/** This is not a gRPC status, so that no caller mistakes it for a cancellation by the proxy and tries again. */
+const CLOSED: CallStatus = { status: 'CLOSED', details: 'the client is closed' }
 
 function loadRecordsService() {
   const options = { includeDirs: [PROTO_DIRECTORY], longs: Number, defaults: true }
@@ -37,6 +38,7 @@ function loadRecordsService() {
 }
 
 export class PlainClient implements RecordsClient {
+  readonly proxy: RecordsClient['proxy']
   readonly #service = loadRecordsService()
   readonly #client: Client
   readonly #brokers: readonly { readonly id: number; readonly grpc: string }[]
@@ -44,7 +46,12 @@ export class PlainClient implements RecordsClient {
   #isClosed = false
 
   /** The client connects only to `address`. It needs `brokers` to name the entry broker of a stream. */
-  constructor(address: string, brokers: readonly { readonly id: number; readonly grpc: string }[]) {
+  constructor(
+    proxy: RecordsClient['proxy'],
+    address: string,
+    brokers: readonly { readonly id: number; readonly grpc: string }[]
+  ) {
+    this.proxy = proxy
     this.#brokers = brokers
     this.#client = new Client(address, credentials.createInsecure(), {
       'grpc.service_config': JSON.stringify(SERVICE_CONFIG),

@@ -12,6 +12,8 @@ export const CALL_INTERVAL_MS = 60
 
 export interface PublisherOptions {
   readonly client: RecordsClient
+  /** Connects through HAProxy if it is installed. Every second publisher uses it. */
+  readonly distantClient: RecordsClient
   /** The records per second of all publishers. Each call has at least one record. */
   readonly rate: number
   readonly clock: Clock
@@ -53,9 +55,10 @@ export class Publishers {
 
   async #run(id: number): Promise<void> {
     const { clock, rate, timers } = this.#options
+    const client = id % 2 === 0 ? this.#options.client : this.#options.distantClient
     const keys = [...JAVA_PARTITIONS.keys()].filter((_, index) => index % PUBLISHER_IDS.length === id)
     const length = Math.ceil((rate * CALL_INTERVAL_MS) / 1000 / PUBLISHER_IDS.length)
-    let token = await this.#publish([], new Uint8Array())
+    let token = await this.#publish(client, [], new Uint8Array())
     for (let sent = 0; token !== undefined && !this.#isStopped; sent += length) {
       // Consecutive records share a key, which also tests the order within a call.
       const records = Array.from({ length }, (_, index) => ({
@@ -63,22 +66,26 @@ export class Publishers {
         value: `${id}-${sent + index}`
       }))
       const interval = sleep(timers, CALL_INTERVAL_MS)
-      token = await this.#publish(records, token)
+      token = await this.#publish(client, records, token)
       this.gaps.record(id, clock.monotonicMs())
       await interval
     }
   }
 
   /** Resolves with the next token, or with undefined after giving up. */
-  async #publish(records: readonly KeyedRecord[], token: Uint8Array): Promise<Uint8Array | undefined> {
-    const [{ client, clock, timers }, { counts }] = [this.#options, this]
+  async #publish(
+    client: RecordsClient,
+    records: readonly KeyedRecord[],
+    token: Uint8Array
+  ): Promise<Uint8Array | undefined> {
+    const [{ clock, timers }, { counts }] = [this.#options, this]
     const deadlineMs = clock.monotonicMs() + RECOVERY_MAX_MS
     counts.calls++
     let result = await client.publish(this.#topic, records, token)
     if ('status' in result) counts.incompleteCalls[result.status] = (counts.incompleteCalls[result.status] ?? 0) + 1
     else if (result.isRetried) counts.retriedCalls++
     while ('status' in result) {
-      if (!isTransient(result) || clock.monotonicMs() > deadlineMs) {
+      if (!isTransient(client, result) || clock.monotonicMs() > deadlineMs) {
         this.failure ??= `Publish failed with ${result.status}: ${result.details}`
         return undefined
       }

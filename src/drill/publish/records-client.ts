@@ -37,6 +37,8 @@ export interface StreamEvents {
 }
 
 export interface RecordsClient {
+  /** The load balancer to which the client connects. */
+  readonly proxy: 'nginx' | 'haproxy'
   publish(topic: string, records: readonly KeyedRecord[], token: Uint8Array): Promise<PublishSuccess | CallStatus>
   /** Resolves when the stream ends. */
   subscribe(
@@ -46,6 +48,8 @@ export interface RecordsClient {
 }
 
 /** True for the statuses that a broken connection can cause, after which the manual says to try again. */
-export function isTransient({ status }: CallStatus): boolean {
+export function isTransient({ proxy }: RecordsClient, { status }: CallStatus): boolean {
+  // HAProxy cancels a response that has started when it loses the broker.
+  if (status === 'CANCELLED') return proxy === 'haproxy'
   return status === 'UNAVAILABLE' || status === 'INTERNAL' || status === 'UNKNOWN'
 }

@@ -40,7 +40,7 @@ export class Subscriber {
         }
       )
       this.entryBroker = undefined
-      if (isTransient(end)) this.reopenedStreams++
+      if (isTransient(client, end)) this.reopenedStreams++
       else this.failure = `Subscribe ended with ${end.status}: ${end.details}`
       await sleep(timers, REOPEN_DELAY_MS)
     }

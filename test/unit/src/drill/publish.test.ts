@@ -64,8 +64,15 @@ describe('the publishers of the publish drill', () => {
   it('count the calls that the retry policy did not complete, and give up only on a permanent status', async () => {
     const failures = ['INTERNAL', 'FAILED_PRECONDITION'].map((status) => ({ status, details: 'why' }))
     const success = { positions: [], producerToken: Uint8Array.of(1), isRetried: true }
-    const client: RecordsClient = { publish: async () => failures.shift() ?? success, subscribe: () => expect.fail() }
-    const publishers = new Publishers({ client, rate: 10, clock: systemClock(), timers: systemTimers() }, 'topic')
+    const client: RecordsClient = {
+      proxy: 'nginx',
+      publish: async () => failures.shift() ?? success,
+      subscribe: () => expect.fail()
+    }
+    const publishers = new Publishers(
+      { client, distantClient: client, rate: 10, clock: systemClock(), timers: systemTimers() },
+      'topic'
+    )
     await publishers.stop()
     const incompleteCalls = { INTERNAL: 1, FAILED_PRECONDITION: 1 }
     expect(publishers.counts).to.deep.equal({ calls: 6, retriedCalls: 4, incompleteCalls })
