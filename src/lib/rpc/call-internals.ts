@@ -1,7 +1,11 @@
-// Accesses the private fields of a grpc-js server call, for what its public interface cannot do. The tests of streams,
-// TLS and the memory budget fail if these fields change.
+// Accesses private fields of grpc-js and of sockets, for what their public interfaces cannot do. The tests of streams,
+// TLS, flow control, keepalive and the memory budget fail if these fields change.
 
-import { Metadata, type ServerInterceptingCallInterface } from '@grpc/grpc-js'
+import type { Http2Server } from 'node:http2'
+
+import { Metadata, type Server, type ServerInterceptingCallInterface } from '@grpc/grpc-js'
+
+import type { Socket } from '../os/sockets.ts'
 
 /** The size of the header that precedes each gRPC message: a compression flag and the length. */
 export const FRAME_BYTES = 5
@@ -23,6 +27,59 @@ interface CallInternals {
 
 export function internalsOf(call: Pick<ServerInterceptingCallInterface, 'getPeer'>): CallInternals {
   return call as unknown as CallInternals
+}
+
+/** Returns the HTTP/2 server of a gRPC server that has one connection injector and no port. */
+export function http2ServerOf(server: Server): Http2Server {
+  const [http2] = (server as unknown as { http2Servers: Map<Http2Server, unknown> }).http2Servers.keys()
+  return http2!
+}
+
+interface SocketHandle {
+  readonly bytesRead: number
+  readonly bytesWritten: number
+  readonly writeQueueSize: number
+  /** The TCP handle underneath a TLS handle. */
+  readonly _parent?: SocketHandle
+  readStart(): void
+  readStop(): void
+}
+
+/** The state of a socket that an HTTP/2 session has taken over. All counts are 0 once it is destroyed. */
+export class SocketInternals {
+  readonly #socket: { readonly _handle: SocketHandle | null }
+
+  constructor(socket: Socket) {
+    this.#socket = socket as never
+  }
+
+  get #tcp(): SocketHandle | undefined {
+    const handle = this.#socket['_handle']
+    return handle?.['_parent'] ?? handle ?? undefined
+  }
+  get readBytes(): number {
+    return this.#tcp?.bytesRead ?? 0
+  }
+  /** The bytes that the session has written, including those of a write in progress. */
+  get writtenBytes(): number {
+    return this.#socket['_handle']?.bytesWritten ?? 0
+  }
+  /** The bytes that the kernel has accepted. */
+  get sentBytes(): number {
+    return (this.#tcp?.bytesWritten ?? 0) - this.unsentBytes
+  }
+  /** The bytes that wait for room in the kernel's buffer. */
+  get unsentBytes(): number {
+    return this.#tcp?.writeQueueSize ?? 0
+  }
+
+  startReading(): void {
+    this.#socket['_handle']?.readStart()
+  }
+
+  stopReading(): void {
+    this.#socket['_handle']?.readStop()
+  }
 }
 
 /**

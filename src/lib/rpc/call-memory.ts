@@ -17,7 +17,7 @@ export function meterCall(budget: MemoryBudget, call: { getPeer(): string }): Tr
     if (!memory.admit(length, missing === 0 ? 0 : length - missing)) stream.pause()
   }
   const memory = new TransferMemory(
-    bySession.get(stream.session) ?? open(budget, stream.session, call.getPeer()),
+    bySession.get(stream.session) ?? memoryOf(budget, stream.session, call.getPeer()),
     () => {
       stream.resume()
       admit()
@@ -28,9 +28,10 @@ export function meterCall(budget: MemoryBudget, call: { getPeer(): string }): Tr
   return memory
 }
 
-function open(budget: MemoryBudget, session: { destroy(): void }, peer: string): ClientMemory {
+/** Returns the accounts of a connection, which all its calls share. */
+export function memoryOf(budget: MemoryBudget, session: { destroy(): void }, peer: string): ClientMemory {
+  let client = bySession.get(session)
   // Resetting one stream would not free the data that is queued on a stalled socket.
-  const client = budget.open(peer, () => session.destroy())
-  bySession.set(session, client)
+  if (client === undefined) bySession.set(session, (client = budget.open(peer, () => session.destroy())))
   return client
 }

@@ -26,6 +26,8 @@ export interface LimitedConnection {
   publicCalls: number
   /** Cancels the authentication timeout. */
   readonly authenticated: () => void
+  /** Sets the one function that is called when the connection is authenticated, or at once if it need not be. */
+  readonly whenAuthenticated: (then: () => void) => void
 }
 
 export class ConnectionLimits {
@@ -59,7 +61,7 @@ export class ConnectionLimits {
     if (node !== undefined && node !== '') return true
     const reason = this.#makeRoom(socket.remoteAddress ?? '')
     if (reason === undefined) this.#add(socket, node !== undefined && verifiedName(socket, this.#tls) === undefined)
-    else this.#close(socket, reason)
+    else this.close(socket, reason)
     return reason === undefined
   }
 
@@ -87,13 +89,25 @@ export class ConnectionLimits {
     let cancelTimeout = noop
     const close = (reason: string) => {
       remove()
-      this.#close(socket, reason)
+      this.close(socket, reason)
     }
     const stopAuthenticationTimer = () => {
       cancelTimeout()
       this.#unauthenticated.delete(close)
     }
-    const connection = { publicCalls: 0, authenticated: stopAuthenticationTimer }
+    let onAuthenticated = noop
+    const connection: LimitedConnection = {
+      publicCalls: 0,
+      authenticated: () => {
+        if (!this.#unauthenticated.has(close)) return
+        stopAuthenticationTimer()
+        onAuthenticated()
+      },
+      whenAuthenticated: (then) => {
+        if (this.#unauthenticated.has(close)) onAuthenticated = then
+        else then()
+      }
+    }
     const remove = () => {
       if (!isCounted) return
       isCounted = false
@@ -118,7 +132,9 @@ export class ConnectionLimits {
     this.#count += by
   }
 
-  #close(socket: Socket, reason: string): void {
+  /** Closes a connection that has exceeded a limit. */
+  close(socket: Socket, reason: string): void {
+    if (socket.destroyed) return
     this.#options.onClosed(socket.remoteAddress ?? 'unknown', reason)
     socket.destroy()
   }

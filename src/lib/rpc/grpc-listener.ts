@@ -20,12 +20,13 @@ import { certificateUser } from '../os/certificate-identity.ts'
 import { listenForSockets, type SocketListener } from '../os/sockets.ts'
 import type { ErrorBoundary } from '../error-boundary.ts'
 import type { Handler, Listener, Method, Ports, Timer } from '../ports.ts'
-import { internalsOf, sendWithoutCopy } from './call-internals.ts'
+import { http2ServerOf, internalsOf, sendWithoutCopy } from './call-internals.ts'
 import { asBuffer } from './call-stream.ts'
 import { ConnectionLimits, type LimitedConnection, type ListenerLimits } from './connection-limits.ts'
 import { DecodeQueue, isNodeMethod } from './decode-queue.ts'
 import { statusDetails } from './grpc-status.ts'
 import { addHealth, HEALTH_SERVICE } from './health-service.ts'
+import { Http2Connections } from './http2-connections.ts'
 import { defaultDeadlineMs, IncomingCall, type CertificateIdentity } from './incoming-call.ts'
 import { IncomingStream, type StreamHandler } from './incoming-stream.ts'
 import { BULK_BYTES } from './message-parts.ts'
@@ -39,10 +40,9 @@ import { ErrorResponses } from './call-errors.ts'
 import { nodeOf, type ServerTls } from './node-certificate.ts'
 import { meterCall } from './call-memory.ts'
 
-const KEEPALIVE_MS = 10_000
 /**
- * The maximum number of bytes in flight per stream. The limit is high enough to fill network packets, and low enough
- * that a slow client ties up little memory.
+ * The maximum number of bytes per stream that the kernel has not accepted yet, so distance does not matter. The limit is
+ * high enough to fill network packets, and low enough that a slow client ties up little memory.
  */
 const INFLIGHT_BYTES_MAX = 256 * 1024
 /**
@@ -78,8 +78,6 @@ export async function listenGrpc(
   const server = new Server({
     'grpc.max_receive_message_length': options.maxRequestBytes,
     'grpc.max_send_message_length': options.maxMessageBytes,
-    'grpc.keepalive_time_ms': KEEPALIVE_MS,
-    'grpc.keepalive_timeout_ms': KEEPALIVE_MS,
     'grpc.max_concurrent_streams': options.limits.streams,
     // Nothing reads these statistics, which are updated for every call and message.
     'grpc.enable_channelz': 0,
@@ -96,7 +94,8 @@ export async function listenGrpc(
   const services = [...new Set(handlers.map(({ method }) => serviceOf(method.path)))]
   const setServing = addHealth(server, services)
   addReflection(server, [...services, HEALTH_SERVICE], errors)
-  const injector = server.createConnectionInjector(ServerCredentials.createInsecure())
+  server.createConnectionInjector(ServerCredentials.createInsecure())
+  const http2 = new Http2Connections({ server: http2ServerOf(server), limits: connections, memory: options.memory })
   const { maxMessageBytes, maxRequestBytes, direct } = options
   const sockets = await listenForSockets(
     address,
@@ -110,8 +109,8 @@ export async function listenGrpc(
       connections,
       decodeQueue,
       memory: options.memory,
-      onHttp2: (socket) => {
-        injector.injectConnection(socket)
+      onHttp2: (socket, boundary) => {
+        http2.accept(socket, boundary)
       }
     }),
     { tls }

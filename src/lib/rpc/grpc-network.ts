@@ -19,11 +19,7 @@ const SLACK_BYTES = 8 * 1024 * 1024
  * block replication and consumers.
  */
 const MESSAGE_BYTES = STORED_BATCH_BYTES_MAX + SLACK_BYTES
-/**
- * The HTTP/2 flow control window for responses, per connection and per stream. Requests must keep the default window of
- * 64 KiB. Node.js does not read while a write is in progress, so if both windows exceeded the kernel's buffers, two
- * peers that send bulk data at the same time would deadlock.
- */
+/** The HTTP/2 flow control window for responses, per connection and per stream. For requests, see receive-windows.ts. */
 const RESPONSE_WINDOW_BYTES = 16 * 1024 * 1024
 
 const NO_LIMITS: ListenerLimits = {

@@ -37,7 +37,7 @@ export interface SharedPortDependencies {
   readonly decodeQueue: DecodeQueue
   readonly memory: MemoryBudget | undefined
   /** Receives every connection that is not a direct connection. */
-  readonly onHttp2: (socket: Socket) => void
+  readonly onHttp2: (socket: Socket, boundary: ErrorBoundary) => void
 }
 
 type Listening = Pick<SocketListener, 'listening'>
@@ -60,7 +60,7 @@ export function sharedPort(deps: SharedPortDependencies): (socket: Socket, liste
         socket.setTimeout(0, drop)
         socket.unshift(first)
         if (first[0] === frameKind.open) serve(socket, listener, deps, boundary)
-        else deps.onHttp2(socket)
+        else deps.onHttp2(socket, boundary)
       })
     )
   }

@@ -7,6 +7,7 @@
 import { CacheBudget } from './cache-budget.ts'
 import { ClientMemory, type Pools } from './client-memory.ts'
 import { MemoryPool, type MemoryDependencies } from './memory-pool.ts'
+import { WindowBudget } from './window-budget.ts'
 
 /** The shares in 32nds. With a budget of 512 MiB and no bucket, two requests of 100 MiB fit. */
 const SHARES = { requests: 4, largeRequests: 13, unauthenticated: 1, responses: 8, tailCache: 4, fetchSessions: 2 }
@@ -16,6 +17,8 @@ const REMOTE_TRANSFER_BYTES_MAX = 256 * 1024 * 1024
 export class MemoryBudget {
   readonly bytes: number
   readonly pools: Pools
+  /** HTTP/2 windows borrow from the share for large requests. */
+  readonly windows: WindowBudget
   readonly caches = new CacheBudget(() => this.#spareBytes())
   /** The cache for remote reads. A broker with a bucket takes it from the share for responses. */
   readonly remoteCacheBytes: number
@@ -39,6 +42,7 @@ export class MemoryBudget {
       unauthenticated: pool('unauthenticated'),
       responses: pool('responses', this.remoteCacheBytes)
     }
+    this.windows = new WindowBudget(this.pools.largeRequests)
   }
 
   shareOf(name: keyof typeof SHARES): number {

@@ -9,7 +9,7 @@ export const PROCESSING_MS = 10_000
 const STARVATION_MS = 500
 const CHECK_INTERVAL_MS = 250
 /** A larger lease counts as this fraction of the pool. It can then be granted, but never together with a second one. */
-const LEASE_FRACTION_MAX = 3 / 4
+export const LEASE_FRACTION_MAX = 3 / 4
 /** Memory that is already allocated is leased even beyond the limit. Above this factor, no grace period applies. */
 const OVERDRAFT_FACTOR = 2
 
