@@ -55,6 +55,11 @@ export class LogProducers {
     return this.#core.producers.find(id)
   }
 
+  /** See `ProducerState.latestGenerationOf`. */
+  latestGenerationOf(id: number): number {
+    return this.#core.producers.latestGenerationOf(id)
+  }
+
   /**
    * Notes that `batch` was rejected with a retriable error, so that later batches of the same producer are not
    * accepted before its retry.

@@ -29,6 +29,7 @@ import { decodeProducers, encodeProducers, type ProducerEntry } from '../../../s
 import type { ProducerChecksums } from '../../../src/lib/storage/replica-state.ts'
 import { AbortedTransactions } from './aborted-transactions.ts'
 import { OpenTransactions } from './open-transactions.ts'
+import { familyOf, isDerived, isLaterGeneration } from './producer-generations.ts'
 
 /** The number of batches remembered per producer. It equals the maximum number that a producer may have in flight. */
 export const PRODUCER_WINDOW = 5
@@ -102,6 +103,8 @@ export class ProducerState {
   #newest: TrackedProducer | undefined
   /** The batch that each new producer is expected to resend after a retriable error, keyed by producer id. */
   #awaited: Map<number, AwaitedBatch> | undefined
+  /** The latest of the derived ids in `#producers`, keyed by family. See producer-generations.ts. */
+  #latestGenerations: Map<number, number> | undefined
   readonly transactions = new OpenTransactions()
   readonly aborted = new AbortedTransactions()
   /** See `CopyConfig.firstLocalEpoch`. It is 0 if no batch is a copy. */
@@ -190,6 +193,12 @@ export class ProducerState {
 
   find(id: number): ProducerView | undefined {
     return this.#findLocal(id)
+  }
+
+  /** Returns the latest known producer id that succeeds `id`, or else `id`. */
+  latestGenerationOf(id: number): number {
+    const latest = this.#latestGenerations?.get(familyOf(id))
+    return latest !== undefined && isLaterGeneration(latest, id) ? latest : id
   }
 
   #findLocal(id: number): TrackedProducer | undefined {
@@ -400,19 +409,28 @@ export class ProducerState {
   #add(id: number, producer: TrackedProducer): void {
     this.#producers.set(id, producer)
     this.#newest = producer
+    if (isDerived(id)) {
+      this.#latestGenerations ??= new Map()
+      this.#latestGenerations.set(familyOf(id), this.latestGenerationOf(id))
+    }
     if (this.#producers.size <= this.#maxProducers) return
     for (const oldest of this.#producers.keys()) {
       if (this.transactions.has(oldest)) continue
-      this.#producers.delete(oldest)
+      this.#forget(oldest)
       return
     }
+  }
+
+  #forget(id: number): void {
+    this.#producers.delete(id)
+    if (this.#latestGenerations?.get(familyOf(id)) === id) this.#latestGenerations.delete(familyOf(id))
   }
 
   /** Removes the producers that were last seen before `beforeMs` and have no open transaction. */
   expire(beforeMs: number): void {
     for (const [id, { lastSeenMs }] of this.#producers) {
       if (this.#keepsLast) return
-      if (lastSeenMs < beforeMs && !this.transactions.has(id)) this.#producers.delete(id)
+      if (lastSeenMs < beforeMs && !this.transactions.has(id)) this.#forget(id)
     }
   }
 
@@ -422,6 +440,7 @@ export class ProducerState {
     this.#unknownFrom = undefined
     this.#producers.clear()
     this.#awaited = undefined
+    this.#latestGenerations = undefined
     this.transactions.clear()
   }
 

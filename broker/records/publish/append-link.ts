@@ -4,13 +4,12 @@ import { fault, type Fault } from '../../../src/lib/base/error-code.ts'
 import type { Principal } from '../../../src/lib/base/principal.ts'
 import type { MessageStream, NetworkError } from '../../../src/lib/ports.ts'
 import type { AppendPublishedRequest, AppendPublishedResponse } from '../../../src/lib/rpc/messages.ts'
-import { faultOf } from '../../../src/lib/rpc/status-codec.ts'
-import { sizeOf, type BatchResult, type LeaderAppend } from './leader-append.ts'
+import { sizeOf, type LeaderAppend } from './leader-append.ts'
 
 interface Forwarded {
   readonly request: AppendPublishedRequest
-  /** Receives the result of each batch, or one error for all of them. */
-  readonly done: (results: readonly BatchResult[] | Fault) => void
+  /** Receives the leader's response, or the reason why there will be none. */
+  readonly done: (response: AppendPublishedResponse | Fault) => void
 }
 
 export class AppendLink {
@@ -30,9 +29,7 @@ export class AppendLink {
     this.#leader = leader
     this.#stream = stream
     stream.handle({
-      message: ({ id, partitions }) => {
-        this.#pending.get(id)?.done(partitions.map(({ baseOffset, status }) => faultOf(status) ?? baseOffset))
-      },
+      message: (response) => this.#pending.get(response.id)?.done(response),
       drain: () => {
         this.#isBlocked = false
         this.#flush()

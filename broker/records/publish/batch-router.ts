@@ -6,20 +6,24 @@ import { getOrCreate } from '../../../src/lib/base/maps.ts'
 import { backoffMs } from '../../../src/lib/base/retry.ts'
 import { ErrorBoundary, INTERNAL_ERROR } from '../../../src/lib/error-boundary.ts'
 import type { Caller, Random, Timer } from '../../../src/lib/ports.ts'
-import type { RecordPosition } from '../../../src/lib/rpc/messages.ts'
+import type { AppendPublishedResponse } from '../../../src/lib/rpc/messages.ts'
 import { methods } from '../../../src/lib/rpc/protos.ts'
+import { faultOf } from '../../../src/lib/rpc/status-codec.ts'
 import type { BrokerCalls } from '../../cluster/broker-calls.ts'
 import { checkConnected, checkExists, unavailable, type AdmissionDependencies } from '../admission.ts'
 import { AppendLink } from './append-link.ts'
 import type { CallBatch } from './call-batches.ts'
+import { findLatestCall, laterCall } from './call-order.ts'
+import type { CallOutcome } from './call-outcome.ts'
 import { APPEND_BATCHES_MAX, appendAsLeader, type BatchResult, type LeaderAppendDependencies } from './leader-append.ts'
-import type { ProducerToken } from './producer-token.ts'
+import { staleToken, type CallNumber, type ProducerToken } from './producer-token.ts'
 
 /** Batches of this total size fit in a request with the smallest max.request.bytes. A larger record travels alone. */
 export const APPEND_BYTES_MAX = 1_000_000
 const RETRY_BACKOFF = { firstMs: 5, maxMs: 100 }
 const CHECK_MS = 100
 const CLOSE_GRACE_MS = 500
+const LATEST_CALL_WAIT_MS = 500
 /** From a leader, these errors mean that its metadata is behind. They must not reach the client as NOT_FOUND. */
 const UNKNOWN_AT_LEADER: ReadonlySet<number> = new Set([
   ErrorCode.UNKNOWN_TOPIC_ID,
@@ -71,24 +75,61 @@ export class BatchRouter {
     this.#boundary = new ErrorBoundary(deps, { method: methods.records.publish.path })
   }
 
-  /** Resolves with the positions of the `count` records once all are committed. Rejects with WeirError. */
-  async store(call: RoutedCall, partitions: readonly BatchQueue[], count: number): Promise<RecordPosition[]> {
+  /** Resolves once all batches are committed, or rejects with WeirError. Either way, `outcome` is then up to date. */
+  async store(call: RoutedCall, partitions: readonly BatchQueue[], outcome: CallOutcome): Promise<void> {
     const { clock, random, timers } = this.#deps
-    const positions = new Array<RecordPosition>(count)
     let queues = partitions
     for (let attempt = 0; ; ) {
-      const failure = await this.#sendNextBatches(call, queues, positions)
+      const failure = await this.#sendNextBatches(call, queues, outcome)
       queues = queues.filter(({ length }) => length > 0)
-      if (queues.length === 0) return positions
+      if (queues.length === 0) return
       const delayMs = backoffMs(RETRY_BACKOFF, attempt, random)
       const waitMs = failure === undefined ? 0 : delayMs
       if (failure !== undefined) attempt++
       if (call.caller.signal.aborted || clock.monotonicMs() + 2 * waitMs >= call.deadlineMs) {
-        const cause = failure ?? fault('REQUEST_TIMED_OUT', 'the deadline has passed')
-        throw new WeirError({ ...cause, hint: 'some records of this call may be stored, so repeat the same request' })
+        // A leader's hint is meant for clients of the Kafka protocol.
+        const { code, message } = failure ?? fault('REQUEST_TIMED_OUT', 'the deadline has passed')
+        throw new WeirError({ code, message })
       }
       if (waitMs > 0) await sleep(timers, waitMs)
     }
+  }
+
+  /**
+   * Resolves with the call of `token`, or with the latest later one that a leader has stored. A leader that does not
+   * respond in time is skipped, because a client must be able to abandon a call that this leader made fail.
+   */
+  async findLatestCall({ caller, deadlineMs, topic, topicId }: RoutedCall, token: CallNumber): Promise<CallNumber> {
+    const deps = this.#deps
+    const fencingId = token.firstProducerId
+    let latest = laterCall(token, findLatestCall(deps, topicId, fencingId))
+    const leaders = new Set(
+      deps
+        .image()
+        .topics.get(topicId)
+        ?.partitions.map(({ leader }) => leader)
+    )
+    const others = [...leaders].filter((leader) => leader >= 0 && leader !== deps.brokerId)
+    if (others.length === 0 || this.#closed !== undefined) return latest
+    const timeoutMs = Math.max(Math.min(LATEST_CALL_WAIT_MS, Math.floor(deadlineMs - deps.clock.monotonicMs())), 1)
+    const query = { topic, topicId, timeoutMs, fencingId, partitions: [] }
+    const cleanups: (() => void)[] = []
+    await new Promise<void>((resolve) => {
+      const timer = this.#boundary.after(timeoutMs, resolve)
+      cleanups.push(() => this.#boundary.cancel(timer))
+      let pending = others.length
+      for (const leader of others) {
+        let forget = noop
+        forget = this.#linkTo(leader).forward(caller.principal, query, (response) => {
+          forget()
+          if (!('code' in response)) latest = laterCall(latest, response.latestCall ?? undefined)
+          if (--pending === 0) resolve()
+        })
+        cleanups.push(forget)
+      }
+    })
+    for (const cleanup of cleanups) cleanup()
+    return latest
   }
 
   /** Lets the appends in progress finish first, because retrying a call without a token would duplicate them. */
@@ -105,7 +146,7 @@ export class BatchRouter {
   async #sendNextBatches(
     call: RoutedCall,
     queues: readonly BatchQueue[],
-    positions: RecordPosition[]
+    outcome: CallOutcome
   ): Promise<Fault | undefined> {
     throwIf(this.#closed ?? checkConnected(this.#deps) ?? checkExists(this.#deps.image(), call))
     const groups = this.#groupByLeader(call, queues)
@@ -117,17 +158,17 @@ export class BatchRouter {
         await yieldToEventLoop(this.#deps.timers)
       }
       sentInTurn += group.queues.length
-      attempts.push(this.#send(call, group))
+      attempts.push(this.#send(call, group, outcome))
     }
     let failure: Fault | undefined
     for (const [at, results] of (await Promise.all(attempts)).entries()) {
       for (const [index, queue] of groups[at]!.queues.entries()) {
         const result = 'code' in results ? results : results[index]!
-        if (typeof result === 'number') setPositions(positions, queue.shift()!, result)
-        else if (!isRetriable(result.code)) throw new WeirError(result)
-        else failure = UNKNOWN_AT_LEADER.has(result.code) ? fault('LEADER_NOT_AVAILABLE', result.message) : result
+        if (typeof result === 'number') queue.shift()
+        else if (failure === undefined || isRetriable(failure.code)) failure = faultForClient(call, queue, result)
       }
     }
+    if (failure !== undefined && !isRetriable(failure.code)) throw new WeirError(failure)
     return failure
   }
 
@@ -158,7 +199,7 @@ export class BatchRouter {
   }
 
   /** Never rejects. An attempt outlives a canceled call, so that the call's memory lease covers the leader's copy. */
-  #send(call: RoutedCall, group: LeaderGroup): Promise<readonly BatchResult[] | Fault> {
+  #send(call: RoutedCall, group: LeaderGroup, outcome: CallOutcome): Promise<readonly BatchResult[] | Fault> {
     const { caller, deadlineMs, token, topic, topicId } = call
     const { leader, queues } = group
     if (this.#closed !== undefined) return Promise.resolve(this.#closed)
@@ -183,15 +224,20 @@ export class BatchRouter {
     return new Promise((resolve) => {
       let forget = noop
       const finish: Attempt['finish'] = (results) => {
-        this.#attempts.delete(attempt)
+        if (!this.#attempts.delete(attempt)) return
         forget()
+        for (const [index, [batch]] of queues.entries()) {
+          if ('code' in results) outcome.onUnanswered(batch!)
+          else outcome.onResult(batch!, results[index]!)
+        }
         resolve(results)
       }
       const attempt: Attempt = { call, group, finish, hasLostLeader: false }
       this.#attempts.add(attempt)
       this.#scheduleCheck()
-      if (!isLocal) forget = this.#linkTo(leader).forward(caller.principal, append, finish)
-      else {
+      if (!isLocal) {
+        forget = this.#linkTo(leader).forward(caller.principal, append, (response) => finish(resultsOf(response)))
+      } else {
         appendAsLeader(this.#deps, caller, append).then(finish, (error: unknown) => {
           this.#boundary.fail(error)
           finish(INTERNAL_ERROR)
@@ -231,6 +277,14 @@ export class BatchRouter {
   }
 }
 
-function setPositions(positions: RecordPosition[], { indices, partition }: CallBatch, baseOffset: number): void {
-  for (let at = 0; at < indices.length; at++) positions[indices[at]!] = { partition, offset: baseOffset + at }
+function resultsOf(response: AppendPublishedResponse | Fault): readonly BatchResult[] | Fault {
+  return 'code' in response
+    ? response
+    : response.partitions.map(({ baseOffset, status }) => faultOf(status) ?? baseOffset)
+}
+
+function faultForClient({ topic }: RoutedCall, [batch]: BatchQueue, error: Fault): Fault {
+  if (UNKNOWN_AT_LEADER.has(error.code)) return fault('LEADER_NOT_AVAILABLE', error.message)
+  // A leader of release 0.5 claims that the whole call was rejected, and recommends a new token.
+  return error.code === ErrorCode.INVALID_PRODUCER_EPOCH ? staleToken(topic, batch!.partition) : error
 }

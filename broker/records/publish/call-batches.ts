@@ -9,7 +9,7 @@ import { validateProduceBatch, type BatchLimits } from '../../../src/lib/records
 import type { RecordIndex } from '../../../src/lib/rpc/record-index.ts'
 import { PRODUCER_WINDOW } from '../../log/producer/producer-state.ts'
 import { batchOfRecords, checkRecords } from '../../replica/produce/record-conversion.ts'
-import { PRODUCER_IDS, type Placement, type ProducerToken } from './producer-token.ts'
+import { PRODUCER_IDS, RENEWAL_HINT, type Placement, type ProducerToken } from './producer-token.ts'
 
 /** The positions of this many records fit in the 4 MiB that gRPC libraries accept by default. */
 const RECORDS_MAX = 100_000
@@ -124,7 +124,7 @@ function checkSize({ bytes, indices }: CallBatch, { limits, segmentBytes }: Batc
   const setting = limit === limits.maxMessageBytes ? 'max.message.bytes' : 'segment.bytes'
   if (indices.length > 1) {
     const message = `producer_token has expired: the topic's ${setting} was lowered to ${limit}`
-    return fault('UNKNOWN_PRODUCER_ID', message, 'renew it with a call without records')
+    return fault('UNKNOWN_PRODUCER_ID', message, RENEWAL_HINT)
   }
   return fault(
     'MESSAGE_TOO_LARGE',

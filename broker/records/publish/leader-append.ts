@@ -15,7 +15,13 @@ import type {
 import { methods } from '../../../src/lib/rpc/protos.ts'
 import { statusOf } from '../../../src/lib/rpc/status-codec.ts'
 import type { QuotaWaits } from '../../../src/lib/access/quota-waits.ts'
-import { produce, type ProduceDependencies, type ProduceOutcome } from '../../replica/produce/produce.ts'
+import {
+  produce,
+  type ProduceDependencies,
+  type ProduceOutcome,
+  type ProduceRequest
+} from '../../replica/produce/produce.ts'
+import { checkNotSuperseded, findLatestCall } from './call-order.ts'
 import { checkNotEvicted, checkTokenAge, staleToken } from './producer-token.ts'
 import { checkSameAsStored } from './stored-duplicate.ts'
 
@@ -94,8 +100,10 @@ async function appendNow(
   const expired = checkRemembered(deps, append)
   if (expired !== undefined) return batches.map(() => expired)
   const partitions = batches.map(({ batch, partition }) => ({ topic, topicId, partition, leaderEpoch: -1, batch }))
+  const checkFenced: ProduceRequest['checkFenced'] =
+    fencingId === undefined ? undefined : (producers, batch) => checkNotSuperseded(producers, fencingId, batch)
   const outcomes = await new Promise<ProduceOutcome[]>((resolve) => {
-    produce(deps, { principal, origin: 'publish', fencingId, acks: -1, timeoutMs, partitions }, resolve)
+    produce(deps, { principal, origin: 'publish', checkFenced, acks: -1, timeoutMs, partitions }, resolve)
   })
   const results: BatchResult[] = []
   for (const [index, { baseOffset: offset, fault: error, isDuplicate }] of outcomes.entries()) {
@@ -136,14 +144,19 @@ export function serveForwardedAppends(
       lease.release()
     }
   }
+  const respond = (response: AppendPublishedResponse) => {
+    if (!stream.send(response)) stream.pause()
+  }
   stream.handle({
     message: (request) => {
       const malformed = checkRequest(request)
       if (malformed !== undefined) return stream.destroy(malformed)
+      const { fencingId, id, partitions, topicId } = request
+      if (partitions.length === 0 && fencingId !== undefined) {
+        return respond({ id, partitions: [], latestCall: findLatestCall(deps, topicId, fencingId) ?? null })
+      }
       boundary.spawn(
-        append(request).then((results) => {
-          if (!stream.send({ id: request.id, partitions: results.map(toWire) })) stream.pause()
-        })
+        append(request).then((results) => respond({ id, partitions: results.map(toWire), latestCall: null }))
       )
     },
     drain: () => stream.resume(),

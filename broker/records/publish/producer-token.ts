@@ -19,7 +19,8 @@ const NO_OWNER = 0
 /** A partition recognizes only five batches of each producer, so a token has several consecutive producer ids. */
 export const PRODUCER_IDS = 8
 export const EPOCH_MAX = 2 ** 15 - 1
-export const NEW_TOKEN_HINT = 'get a new token with a call that has neither records nor a token'
+/** The only safe way to continue with other records. A new token would not fence the calls of the old one. */
+export const RENEWAL_HINT = 'renew the token by sending it without records'
 
 /** Determines how the records of a call are divided into partitions and batches. */
 export interface Placement {
@@ -28,14 +29,17 @@ export interface Placement {
   readonly batchBytesMax: number
 }
 
-export interface ProducerToken extends Placement {
+/** Each call has its own epoch, so a partition rejects the tokens of earlier calls. See call-order.ts. */
+export interface CallNumber {
+  readonly firstProducerId: number
+  readonly epoch: number
+}
+
+export interface ProducerToken extends Placement, CallNumber {
   /** Hashes that catch mistakes. They are not a credential: `Data.Produce` accepts any producer id too. */
   readonly cluster: number
   readonly owner: number
   readonly topicId: string
-  readonly firstProducerId: number
-  /** Each call has its own epoch, so a partition rejects the tokens of earlier calls. */
-  readonly epoch: number
   readonly issuedMs: number
 }
 
@@ -108,7 +112,11 @@ export function checkTokenScope(
 }
 
 function foreign(owner: string): Fault {
-  return fault('INVALID_PRODUCER_ID_MAPPING', `producer_token belongs to ${owner}`, NEW_TOKEN_HINT)
+  return fault(
+    'INVALID_PRODUCER_ID_MAPPING',
+    `producer_token belongs to ${owner}`,
+    'it cannot be renewed, so get a new token with a call that has neither records nor a token'
+  )
 }
 
 /** Returns an error if a partition may already have forgotten a call that was made with the token. */
@@ -119,7 +127,7 @@ export function checkTokenAge(ageMs: number, expirationMs: number): Fault | unde
     'UNKNOWN_PRODUCER_ID',
     `producer_token has expired: it is ${ageMs} ms old, and the limit is ${limitMs} ms ` +
       `with producer.id.expiration.ms=${expirationMs}`,
-    'renew it with a call without records'
+    RENEWAL_HINT
   )
 }
 
@@ -130,15 +138,14 @@ export function checkNotEvicted(ageMs: number, windowMs: number, partition: stri
     'UNKNOWN_PRODUCER_ID',
     `producer_token has expired: it is ${ageMs} ms old, and ${partition} may have forgotten it, because it has ` +
       `reached the limit of ${PRODUCERS_MAX} producers`,
-    'renew it with a call without records, and do not get a new token for each call'
+    `${RENEWAL_HINT}, and do not get a new token for each call`
   )
 }
 
 export function staleToken(topic: string, partition: number): Fault {
   return fault(
     'INVALID_PRODUCER_EPOCH',
-    `producer_token is stale: ${topic}-${partition} has stored another request with this token or a later one, ` +
-      'and rejected these records',
-    `use each token for one request only; to continue, ${NEW_TOKEN_HINT}`
+    `producer_token is stale: ${topic}-${partition} has stored another request with this token or a later one`,
+    `use each token for one request only; to continue, ${RENEWAL_HINT}`
   )
 }

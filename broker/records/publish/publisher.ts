@@ -4,27 +4,28 @@ import { actionOf } from '../../../src/lib/access/operations.ts'
 import { throwIf, valueOf, WeirError } from '../../../src/lib/base/error-code.ts'
 import { TaskQueue } from '../../../src/lib/base/task-queue.ts'
 import { isInternalTopic } from '../../../src/lib/metadata/coordinator-topic.ts'
-import { topicByName, type MetadataImage, type TopicImage } from '../../../src/lib/metadata/image.ts'
+import { topicByName, type TopicImage } from '../../../src/lib/metadata/image.ts'
 import { internalTopicFault, topicNameFault } from '../../../src/lib/metadata/topic-name.ts'
 import type { Caller } from '../../../src/lib/ports.ts'
-import type { PublishRequest, PublishResponse, RecordPosition } from '../../../src/lib/rpc/messages.ts'
+import type { PublishRequest, PublishResponse } from '../../../src/lib/rpc/messages.ts'
 import type { Indexed, RecordIndex } from '../../../src/lib/rpc/record-index.ts'
 import type { ProducerIdManager } from '../../cluster/producer-id-manager.ts'
 import { batchLimits } from '../../replica/produce/produce.ts'
 import { checkConnected, checkExists, requireMetadata } from '../admission.ts'
 import { APPEND_BYTES_MAX, BatchRouter, type BatchRouterDependencies, type RoutedCall } from './batch-router.ts'
 import { buildBatches, type BatchingOptions } from './call-batches.ts'
+import { nextCall } from './call-order.ts'
+import { CallOutcome } from './call-outcome.ts'
 import { PUBLISH_TIMEOUT_MS_MAX } from './leader-append.ts'
 import {
   checkTokenScope,
   clusterHash,
   decodeToken,
   encodeToken,
-  EPOCH_MAX,
   ownerHash,
   PRODUCER_IDS,
-  type Placement,
-  type ProducerToken
+  type CallNumber,
+  type Placement
 } from './producer-token.ts'
 
 /** A call fails this long before the client's deadline, so that the client learns the cause. */
@@ -47,6 +48,20 @@ export class Publisher {
   }
 
   async publish(request: Indexed<PublishRequest>, caller: Caller): Promise<PublishResponse> {
+    const outcome = new CallOutcome(request.records.count)
+    try {
+      return await this.#publish(request, caller, outcome)
+    } catch (error) {
+      if (!(error instanceof WeirError) || request.records.count === 0) throw error
+      throw new WeirError(outcome.explain(error.fault(), request.producerToken.length > 0))
+    }
+  }
+
+  close(): Promise<void> {
+    return this.#router.close()
+  }
+
+  async #publish(request: Indexed<PublishRequest>, caller: Caller, outcome: CallOutcome): Promise<PublishResponse> {
     const deps = this.#deps
     const { partition, producerToken, records, topic: name } = request
     const { principal } = caller
@@ -77,55 +92,48 @@ export class Publisher {
       batchBytesMax: Math.min(config['max.message.bytes'], config['segment.bytes'], APPEND_BYTES_MAX)
     }
     const call = { caller, topic: name, topicId: topic.id, token, deadlineMs }
-    const needsToken = token !== undefined || records.count === 0
-    const positions = await this.#store(call, records, {
-      placement: token ?? current,
-      token,
-      partition,
-      limits: batchLimits({ config, needsKeys }, deps.clock.wallMs()),
-      segmentBytes: config['segment.bytes']
+    if (records.count > 0) {
+      await this.#store(call, records, outcome, {
+        placement: token ?? current,
+        token,
+        partition,
+        limits: batchLimits({ config, needsKeys }, deps.clock.wallMs()),
+        segmentBytes: config['segment.bytes']
+      })
+      if (token === undefined) return { positions: outcome.positions, producerToken: NO_TOKEN }
+    }
+    const { epoch, firstProducerId } = token && records.count > 0 ? nextCall(token) : await this.#startOrRenew(call)
+    const next = encodeToken({
+      cluster: token?.cluster ?? clusterHash(image),
+      owner: ownerHash(principal),
+      topicId: topic.id,
+      firstProducerId,
+      epoch,
+      issuedMs: deps.clock.wallMs(),
+      partitionCount: current.partitionCount,
+      keylessPartition: current.keylessPartition,
+      batchBytesMax: current.batchBytesMax
     })
-    return { positions, producerToken: needsToken ? await this.#nextToken(call, image, current, token) : NO_TOKEN }
+    return { positions: outcome.positions, producerToken: next }
   }
 
-  close(): Promise<void> {
-    return this.#router.close()
-  }
-
-  async #store(call: RoutedCall, records: RecordIndex, options: BatchingOptions): Promise<readonly RecordPosition[]> {
-    if (records.count === 0) return []
+  async #store(call: RoutedCall, records: RecordIndex, outcome: CallOutcome, options: BatchingOptions): Promise<void> {
     // The listener has leased the request. The batches are a second copy of it.
     const lease = call.caller.memory?.holdRequest(records.totalSizeBound)
     lease?.clearDeadline()
     try {
-      return await this.#router.store(call, await this.#builds.run(buildBatches(records, options)), records.count)
+      await this.#router.store(call, await this.#builds.run(buildBatches(records, options)), outcome)
     } finally {
       lease?.release()
     }
   }
 
-  async #nextToken(
-    { caller: { principal }, deadlineMs, topicId }: RoutedCall,
-    image: MetadataImage,
-    { batchBytesMax, keylessPartition, partitionCount }: Placement,
-    previous: ProducerToken | undefined
-  ): Promise<Uint8Array> {
+  /** A renewal skips the calls that have been stored since the token was issued. Otherwise it could still be stale. */
+  async #startOrRenew(call: RoutedCall): Promise<CallNumber> {
+    if (call.token !== undefined) return nextCall(await this.#router.findLatestCall(call, call.token))
     const { clock, producerIds } = this.#deps
-    const isContinued = previous !== undefined && previous.epoch < EPOCH_MAX
-    const firstProducerId = isContinued
-      ? previous.firstProducerId
-      : await producerIds.next(principal, Math.floor(deadlineMs - clock.monotonicMs()), PRODUCER_IDS)
-    return encodeToken({
-      cluster: previous?.cluster ?? clusterHash(image),
-      owner: ownerHash(principal),
-      topicId,
-      firstProducerId,
-      epoch: isContinued ? previous.epoch + 1 : 0,
-      issuedMs: clock.wallMs(),
-      partitionCount,
-      keylessPartition,
-      batchBytesMax
-    })
+    const timeoutMs = Math.floor(call.deadlineMs - clock.monotonicMs())
+    return { firstProducerId: await producerIds.next(call.caller.principal, timeoutMs, PRODUCER_IDS), epoch: 0 }
   }
 }
 

@@ -21,6 +21,7 @@ import {
   type Allowance,
   type BatchLimits
 } from '../../../src/lib/records/validate.ts'
+import type { LogProducers } from '../../log/log-producers.ts'
 import type { AppendOrigin } from '../../log/partition-log.ts'
 import { compressionLevel, RECOMPRESSION_QUEUE_MAX } from './batch-recompression.ts'
 import { authorizeAndFindLeader, checkWritable, leadershipFault, type LookupDependencies } from '../lookup.ts'
@@ -63,8 +64,8 @@ export interface ProduceRequest {
   readonly origin?: AppendOrigin
   /** True for dead letters that a held partition may reject. */
   readonly canWait?: boolean | undefined
-  /** A producer id whose epoch fences the batches, in addition to that of their own producer. */
-  readonly fencingId?: number | undefined
+  /** An additional check of each batch against the partition's producers, which runs just before the append. */
+  readonly checkFenced?: ((producers: LogProducers, batch: Uint8Array) => Fault | undefined) | undefined
   readonly acks: number
   /** How long to wait for replication, or for a batch whose append is deferred. */
   readonly timeoutMs: number
@@ -356,7 +357,10 @@ function appendToLeader(append: Append): StageResult {
   const { batch, deps, index, leader, partition, pending, request } = append
   // Check this before appending. If the request failed after the append, a retry could duplicate the batch.
   const notReplicable = request.acks === -1 ? checkCanReplicate(append) : undefined
-  const error = notReplicable ?? checkFirstSequence(request, partition, batch) ?? checkFenced(request, partition, batch)
+  const error =
+    notReplicable ??
+    checkFirstSequence(request, partition, batch) ??
+    request.checkFenced?.(partition.log.producers, batch)
   if (error !== undefined) return error
   if (partition.heldWrites !== undefined && (request.origin !== 'broker' || request.canWait === true)) {
     // The error of a dead letter is shown to the users of another queue.
@@ -393,13 +397,6 @@ function checkFirstSequence({ transaction }: ProduceRequest, { log }: Partition,
         'OUT_OF_ORDER_SEQUENCE_NUMBER',
         `the first batch of producer ${producerId(batch)} has sequence ${baseSequence(batch)}, expected 0`
       )
-}
-
-function checkFenced({ fencingId }: ProduceRequest, { log }: Partition, batch: Uint8Array): Fault | undefined {
-  const epoch = fencingId === undefined ? undefined : log.producers.find(fencingId)?.epoch
-  return epoch === undefined || epoch <= producerEpoch(batch)
-    ? undefined
-    : fault('INVALID_PRODUCER_EPOCH', `producer fenced: epoch ${producerEpoch(batch)} is older than ${epoch}`)
 }
 
 function checkBatchSize(batch: Uint8Array, maxMessageBytes: number): Fault | undefined {

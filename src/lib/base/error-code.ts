@@ -166,6 +166,8 @@ export interface Fault {
   readonly leader?: LeaderHint
   /** The invalid records that caused a batch to be rejected, if known. If there are many, only some are listed. */
   readonly records?: readonly RecordFault[]
+  /** Facts for programs, which the `Records` service sends as the `metadata` of a `google.rpc.ErrorInfo`. */
+  readonly metadata?: Readonly<Record<string, string>>
 }
 
 /** The failed variant of `Result`. */
@@ -217,6 +219,7 @@ export class WeirError extends Error {
   readonly retriable: boolean
   readonly hint: string | undefined
   readonly leader: LeaderHint | undefined
+  declare readonly metadata?: Fault['metadata']
 
   constructor(from: Fault, cause?: unknown) {
     super(from.message, { cause })
@@ -225,6 +228,7 @@ export class WeirError extends Error {
     this.retriable = isRetriable(from.code)
     this.hint = from.hint
     this.leader = from.leader
+    if (from.metadata !== undefined) this.metadata = from.metadata
   }
 
   fault(): Fault {
@@ -232,7 +236,8 @@ export class WeirError extends Error {
       code: this.code,
       message: this.message,
       ...(this.hint === undefined ? {} : { hint: this.hint }),
-      ...(this.leader === undefined ? {} : { leader: this.leader })
+      ...(this.leader === undefined ? {} : { leader: this.leader }),
+      ...(this.metadata === undefined ? {} : { metadata: this.metadata })
     }
   }
 }

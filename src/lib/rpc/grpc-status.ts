@@ -165,12 +165,17 @@ export function recordsStatusCode({ code }: Pick<Fault, 'code'>): status {
 }
 
 function recordsStatus(fault: Fault): StatusObject {
-  const text = fault.hint === undefined ? fault.message : `${fault.message}; ${fault.hint}`
-  const message = Buffer.from(text).toString('utf8', 0, RECORDS_TEXT_BYTES_MAX)
+  // The hint has priority over the end of a long message, because it says what a failed Publish call has stored.
+  const hint = fault.hint === undefined ? '' : firstBytes(`; ${fault.hint}`, RECORDS_TEXT_BYTES_MAX)
+  const message = firstBytes(fault.message, RECORDS_TEXT_BYTES_MAX - Buffer.byteLength(hint)) + hint
   const code = recordsStatusCode(fault)
   const { details, metadata } = statusOfFault({ code: fault.code, message })
-  metadata.set(DETAILS_TRAILER, encodeErrorDetails(code, details, errorName(fault.code)))
+  metadata.set(DETAILS_TRAILER, encodeErrorDetails(code, details, errorName(fault.code), fault.metadata))
   return { code, details, metadata }
+}
+
+function firstBytes(text: string, count: number): string {
+  return Buffer.from(text).toString('utf8', 0, count)
 }
 
 /** Returns the status with which a server rejects a call to `path`. */

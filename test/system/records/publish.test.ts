@@ -25,6 +25,7 @@ import { othersOf } from '../../support/cluster-fixture.ts'
 import { compact, EAGER_COMPACTION, FAST_CLEANER } from '../../support/compacted-topics.ts'
 import { failureOf } from '../../support/failures.ts'
 import { until } from '../../support/ledger.ts'
+import { parseRanges } from '../../tools/sim/checkers/publish-history.ts'
 import { leaderAddress } from '../compat/stored.ts'
 import { useRecordsCluster } from './records-fixture.ts'
 import { numbered, record } from './thin-client.ts'
@@ -33,6 +34,24 @@ const STALE = /^FAILED_PRECONDITION: producer_token is stale/
 const keyed = (count: number) => numbered(count).map((key) => record(key, key))
 const edited = (token: Uint8Array, change: Partial<ProducerToken>) =>
   encodeToken({ ...valueOf(decodeToken(token)), ...change })
+
+const STATUS = protobuf
+  .parse(`syntax = "proto3";
+    message Status { int32 code = 1; string message = 2; repeated Any details = 3; }
+    message Any { string type = 1; ErrorInfo value = 2; }
+    message ErrorInfo { string reason = 1; string domain = 2; map<string, string> metadata = 3; }`)
+  .root.lookupType('Status')
+
+/** Waits for a call to fail, and decodes its status as a client library does. */
+async function statusOf(call: Promise<unknown>) {
+  const { details, metadata } = (await failureOf(call)) as ServiceError
+  const status = STATUS.decode(metadata.get('grpc-status-details-bin')[0] as Buffer).toJSON() as {
+    details: { value: { metadata?: Record<string, string> } }[]
+  }
+  const trailers = Object.values(metadata.getMap()).map((value) => value.toString('base64'))
+  const headerBytes = [encodeURI(details), ...trailers].join('').length
+  return { text: details, status, outcome: status.details[0]!.value.metadata ?? {}, headerBytes }
+}
 
 /** Finds two requests with different records and the same sequence number. */
 function collidingRequests(topic: string, producerToken: Uint8Array): readonly [PublishRequest, PublishRequest] {
@@ -94,6 +113,95 @@ describe('Records.Publish', () => {
       producerToken = (await client.publish({ topic, producerToken, records: [record('a')] })).producerToken
     }
     expect(await storedValues(topic)).to.have.length(4)
+  })
+
+  for (const [when, epochs] of [
+    ['in an early epoch', [0]],
+    ['in the last epoch', [EPOCH_MAX]],
+    ['shortly before the last epoch', [EPOCH_MAX - 9, EPOCH_MAX]],
+    ['three generations of producer ids ago', [EPOCH_MAX, EPOCH_MAX, EPOCH_MAX]]
+  ] as const) {
+    it(`rejects a delayed call that was abandoned ${when}, also on a new leader`, async () => {
+      const topic = await newTopic()
+      const leader = fixture.cluster.broker(await fixture.cluster.leaderOf(topic, 0))
+      const client = through(othersOf(leader.id)[0]!)
+      const send = async (producerToken: Uint8Array, ...values: readonly string[]) =>
+        (await client.publish({ topic, producerToken, records: values.map((one) => record(one, 'k')) })).producerToken
+      let token = await send(await client.token(topic), 'created')
+      const delayed = { topic, producerToken: edited(token, { epoch: epochs[0] || 1 }), records: [record('paid', 'k')] }
+      for (const epoch of epochs) token = await send(edited(token, { epoch: epoch || 1 }))
+      await send(token, 'refunded')
+      await client.refusal(delayed)
+      expect(await storedValues(topic)).to.deep.equal(['created', 'refunded'])
+      await leader.kill()
+      expect(await client.refusal(delayed)).to.match(STALE)
+      await leader.start()
+    })
+  }
+
+  it('recommends a renewal after every failure, and never a new token', async () => {
+    const topic = await newTopic({ configs: { 'max.message.bytes': '2000' } })
+    const client = through(1)
+    const used = await client.token(topic)
+    const { producerToken } = await client.publish({ topic, producerToken: used, records: [record('a')] })
+    for (const request of [
+      { producerToken: used },
+      { producerToken: edited(producerToken, { issuedMs: 0 }) },
+      { producerToken, partition: 1 },
+      { producerToken, records: [record('x'.repeat(2_000))] }
+    ]) {
+      const refusal = await client.refusal({ topic, records: [record('b')], ...request })
+      expect(refusal)
+        .to.match(/renew the token by sending it without records$/)
+        .and.not.include('new token')
+    }
+  })
+
+  it('renews a token that is many calls behind in one step, through any broker', async () => {
+    const topic = await newTopic({ partitions: 3, replicationFactor: 1 })
+    const stale = await through(1).token(topic)
+    for (const broker of [1, 2, 3]) {
+      const client = through(broker)
+      let { producerToken } = await client.publish({ topic, producerToken: stale })
+      expect(await client.refusal({ topic, producerToken, records: keyed(9) })).to.equal('OK')
+      for (const epoch of [EPOCH_MAX, 100, 200]) {
+        const request = { topic, producerToken: edited(producerToken, { epoch }), partition: 0, records: keyed(1) }
+        producerToken = (await client.publish(request)).producerToken
+      }
+    }
+  })
+
+  it('says which records a reused token has stored', async () => {
+    const topic = await newTopic({ partitions: 3 })
+    const client = through(1)
+    const producerToken = await client.token(topic)
+    await client.publish({ topic, producerToken, partition: 0, records: [record('first')] })
+    const { outcome, text } = await statusOf(client.publish({ topic, producerToken, records: keyed(8) }))
+    const values = (await storedValues(topic)).filter((value) => value !== 'first')
+    expect(values).to.have.length(5)
+    expect(text).to.include('; of 8 records: 5 stored, 3 not stored unless by an earlier attempt;')
+    expect(outcome).to.include({ storedCount: '5', possiblyStoredCount: '0', notStoredCount: '3' })
+    expect(parseRanges(outcome['storedIndices']!).map(String)).to.have.members(values)
+    expect([...parseRanges(outcome['notStoredIndices']!).map(String), ...values]).to.have.members(numbered(8))
+  })
+
+  it('keeps the outcome of a large call within 4 KiB of headers, whatever the topic name', async () => {
+    const topic = await newTopic({ name: 'n'.repeat(249), partitions: 2 })
+    const client = through(1)
+    const producerToken = await client.token(topic)
+    await client.publish({ topic, producerToken, partition: 0, records: [record('first')] })
+    const records = keyed(5_000)
+    const large = await statusOf(client.publish({ topic, producerToken, records }))
+    const values = (await storedValues(topic)).filter((value) => value !== 'first')
+    expect(large.outcome['storedCount']).to.equal(String(values.length))
+    const listed = parseRanges(large.outcome['storedIndices']!).map(String)
+    expect(listed).to.have.length.above(50).and.deep.equal(values.slice(0, listed.length))
+    const invalid = await statusOf(client.publish({ topic: 'é'.repeat(249), producerToken, records }))
+    expect(invalid.outcome).to.include({ notStoredCount: '5000', notStoredIndices: '0-4999', storedIndices: '' })
+    for (const { headerBytes, text } of [large, invalid]) {
+      expect(text).to.match(/; of 5000 records: .* without records$/)
+      expect(headerBytes).to.be.below(3_700)
+    }
   })
 
   it('rejects a used token with other records, and continues after a renewal', async () => {
@@ -231,20 +339,11 @@ describe('Records.Publish', () => {
   })
 
   it('fails with standard status details', async () => {
-    const { details, metadata } = (await failureOf(through(1).publish({ topic: 'missing' }))) as ServiceError
-    const { root } = protobuf.parse(`syntax = "proto3";
-      message Status { int32 code = 1; string message = 2; repeated Any details = 3; }
-      message Any { string type = 1; ErrorInfo value = 2; }
-      message ErrorInfo { string reason = 1; string domain = 2; }`)
+    const { status, text } = await statusOf(through(1).publish({ topic: 'missing' }))
     const value = { reason: 'UNKNOWN_TOPIC_OR_PARTITION', domain: 'weir' }
-    expect(
-      root
-        .lookupType('Status')
-        .decode(metadata.get('grpc-status-details-bin')[0] as Buffer)
-        .toJSON()
-    ).to.deep.equal({
+    expect(status).to.deep.equal({
       code: 5,
-      message: details,
+      message: text,
       details: [{ type: 'type.googleapis.com/google.rpc.ErrorInfo', value }]
     })
   })

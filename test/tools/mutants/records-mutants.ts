@@ -31,5 +31,15 @@ export const RECORDS_MUTANTS: readonly Mutant[] = [
     file: SUBSCRIPTION,
     find: 'this.#lease?.release() }',
     replace: '}'
+  }),
+  mutant(780, 'the producer ids that follow the last epoch do not fence an abandoned call', 'N2', {
+    file: 'broker/records/publish/call-order.ts',
+    find: 'producers.latestGenerationOf(fencingId)',
+    replace: 'fencingId'
+  }),
+  mutant(781, 'a Publish error reports an unanswered batch as not stored', 'N1', {
+    file: 'broker/records/publish/batch-router.ts',
+    find: 'outcome.onUnanswered(batch!)',
+    replace: 'noop()'
   })
 ]

@@ -385,6 +385,7 @@ export type PromotedTopicEnds = Message<import('./weir/v1/PromotedTopicEnds.ts')
 export type PublishRequest = Message<import('./weir/v1/PublishRequest.ts').PublishRequest__Output>
 export type PublishResponse = Message<import('./weir/v1/PublishResponse.ts').PublishResponse__Output>
 export type PublishedBatch = Message<import('./weir/v1/PublishedBatch.ts').PublishedBatch__Output>
+export type PublishedCall = Message<import('./weir/v1/PublishedCall.ts').PublishedCall__Output>
 export type PublishedResult = Message<import('./weir/v1/PublishedResult.ts').PublishedResult__Output>
 export type PurgeDeletedTopicRequest = Message<import('./weir/v1/PurgeDeletedTopicRequest.ts').PurgeDeletedTopicRequest__Output>
 export type PurgeDeletedTopicResponse = Message<import('./weir/v1/PurgeDeletedTopicResponse.ts').PurgeDeletedTopicResponse__Output>

@@ -132,6 +132,7 @@ import type { PingResponse as _weir_v1_PingResponse, PingResponse__Output as _we
 import type { ProbeBucketRequest as _weir_v1_ProbeBucketRequest, ProbeBucketRequest__Output as _weir_v1_ProbeBucketRequest__Output } from './weir/v1/ProbeBucketRequest.ts';
 import type { ProbeBucketResponse as _weir_v1_ProbeBucketResponse, ProbeBucketResponse__Output as _weir_v1_ProbeBucketResponse__Output } from './weir/v1/ProbeBucketResponse.ts';
 import type { PublishedBatch as _weir_v1_PublishedBatch, PublishedBatch__Output as _weir_v1_PublishedBatch__Output } from './weir/v1/PublishedBatch.ts';
+import type { PublishedCall as _weir_v1_PublishedCall, PublishedCall__Output as _weir_v1_PublishedCall__Output } from './weir/v1/PublishedCall.ts';
 import type { PublishedResult as _weir_v1_PublishedResult, PublishedResult__Output as _weir_v1_PublishedResult__Output } from './weir/v1/PublishedResult.ts';
 import type { QueueCounts as _weir_v1_QueueCounts, QueueCounts__Output as _weir_v1_QueueCounts__Output } from './weir/v1/QueueCounts.ts';
 import type { QueueJob as _weir_v1_QueueJob, QueueJob__Output as _weir_v1_QueueJob__Output } from './weir/v1/QueueJob.ts';
@@ -354,6 +355,7 @@ export interface ProtoGrpcType {
       ProbeBucketRequest: MessageTypeDefinition<_weir_v1_ProbeBucketRequest, _weir_v1_ProbeBucketRequest__Output>
       ProbeBucketResponse: MessageTypeDefinition<_weir_v1_ProbeBucketResponse, _weir_v1_ProbeBucketResponse__Output>
       PublishedBatch: MessageTypeDefinition<_weir_v1_PublishedBatch, _weir_v1_PublishedBatch__Output>
+      PublishedCall: MessageTypeDefinition<_weir_v1_PublishedCall, _weir_v1_PublishedCall__Output>
       PublishedResult: MessageTypeDefinition<_weir_v1_PublishedResult, _weir_v1_PublishedResult__Output>
       QueueCounts: MessageTypeDefinition<_weir_v1_QueueCounts, _weir_v1_QueueCounts__Output>
       QueueJob: MessageTypeDefinition<_weir_v1_QueueJob, _weir_v1_QueueJob__Output>

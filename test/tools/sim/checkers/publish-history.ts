@@ -1,5 +1,6 @@
 // Checks the results of `Records.Publish` calls against the partition histories (N1 to N3).
 
+import { getOrCreate } from '../../../../src/lib/base/maps.ts'
 import { partitionForKey } from '../../../../src/lib/records/key-partition.ts'
 import type { RecordPosition } from '../../../../src/lib/rpc/messages.ts'
 import type { CommittedLog, LoggedRecord } from './committed-log.ts'
@@ -17,6 +18,9 @@ export class PublishHistory {
   /** The token chain and the rank of every record that was sent, keyed by record id. */
   readonly #sent = new Map<string, { readonly chain: object; readonly rank: number }>()
 
+  /** For each record, the number of attempts that have not reported it as not stored. */
+  readonly #openAttempts = new Map<string, number>()
+
   constructor(logs: readonly CommittedLog[], mayAddPartitions: boolean, fail: (what: string) => void) {
     this.#logs = logs
     this.#mayAddPartitions = mayAddPartitions
@@ -26,6 +30,20 @@ export class PublishHistory {
   /** Reports a new call. Calls have the same `chain` if the token of each is derived from that of the one before. */
   sending({ records }: PublishedCall, chain: object): void {
     for (const { id } of records) this.#sent.set(id, { chain, rank: this.#sent.size })
+  }
+
+  attempting({ records }: PublishedCall): void {
+    for (const { id } of records) this.#openAttempts.set(id, (this.#openAttempts.get(id) ?? 0) + 1)
+  }
+
+  /** Reports the metadata of the error with which a broker has failed an attempt. */
+  failed({ records }: PublishedCall, metadata: Readonly<Record<string, string>>): void {
+    const listed = (key: string) => parseRanges(metadata[key]!).map((index) => records[index]!.id)
+    for (const id of listed('notStoredIndices')) this.#openAttempts.set(id, this.#openAttempts.get(id)! - 1)
+    for (const id of listed('storedIndices')) {
+      if (this.#logs.some((log) => [...log.records.values()].some((stored) => stored.id === id))) continue
+      this.#fail(`N1: an error reports a record as stored, but no partition has it: ${id}`)
+    }
   }
 
   succeeded(call: PublishedCall, positions: readonly RecordPosition[]): void {
@@ -60,20 +78,31 @@ export class PublishHistory {
     this.#fail(`N3: a record is in the wrong partition: the call that starts with ${records[0]!.id}`)
   }
 
-  /** Checks all stored records, including those of calls that failed or were given up. */
+  /** Checks all stored records, including those of calls that failed or were abandoned. */
   check(): void {
     const stored = new Set<string>()
     for (const log of this.#logs) {
-      const ranks = new Map<object, number>()
-      for (const { id, offset } of log.records.values()) {
+      /** The rank of the latest record of each key, for each chain. */
+      const chains = new Map<object, Map<string, number>>()
+      for (const { id, key, offset } of log.records.values()) {
         const sent = this.#sent.get(id)
         if (sent === undefined) continue
         const what = `${id} at ${log.name}@${offset}`
         if (stored.has(id)) this.#fail(`N2: a published record is stored twice: ${what}`)
-        if (sent.rank < (ranks.get(sent.chain) ?? 0)) this.#fail(`N2: a published record is out of order: ${what}`)
+        if (this.#openAttempts.get(id) === 0) this.#fail(`N1: every attempt reported a record as not stored: ${what}`)
+        const ranks = getOrCreate(chains, sent.chain, () => new Map<string, number>())
+        if (sent.rank < (ranks.get(key) ?? 0)) this.#fail(`N2: a record follows a later one of key "${key}": ${what}`)
+        if (sent.rank < Math.max(...ranks.values())) this.#fail(`N2: a published record is out of order: ${what}`)
         stored.add(id)
-        ranks.set(sent.chain, sent.rank)
+        ranks.set(key, sent.rank)
       }
     }
   }
+}
+
+/** Expands a list such as "0-2,5". */
+export function parseRanges(text: string): number[] {
+  return [...text.matchAll(/(\d+)(?:-(\d+))?/g)].flatMap(([, first, last = first]) =>
+    Array.from({ length: Number(last) - Number(first) + 1 }, (_, at) => Number(first) + at)
+  )
 }

@@ -3,6 +3,7 @@
 
 import { expect } from 'chai'
 
+import { isLaterGeneration, nextGeneration } from '../../../../broker/log/producer/producer-generations.ts'
 import { ProducerState } from '../../../../broker/log/producer/producer-state.ts'
 import { ErrorCode, errorName, ok } from '../../../../src/lib/base/error-code.ts'
 import { writeInt32 } from '../../../../src/lib/base/int64.ts'
@@ -354,5 +355,46 @@ describe('producer state, snapshot for a new replica', () => {
     expect([1, 2].map((offset) => copyBefore(state, offset).transactions.has(7))).to.deep.equal([false, true])
     state.markIncomplete(2)
     expect(copyBefore(state, 2).transactions.has(7)).to.equal(false)
+  })
+})
+
+describe('producer state, generations', () => {
+  const second = nextGeneration(7)
+  const third = nextGeneration(second)
+
+  it('finds the latest generation of an id, also in a snapshot', () => {
+    const state = stateAfter(
+      ...[7, third, second, nextGeneration(8)].map((id, offset) => ({ id, offset, sequence: 0 }))
+    )
+    const loaded = new ProducerState()
+    loaded.load(state.snapshot())
+    const fourth = nextGeneration(third)
+    for (const each of [state, loaded]) {
+      expect([7, second, fourth, 9].map((id) => each.latestGenerationOf(id))).to.deep.equal([third, third, fourth, 9])
+    }
+  })
+
+  it('forgets a generation that has expired, or was evicted or truncated', () => {
+    for (const remove of [
+      (state: ProducerState) => state.expire(Infinity),
+      (state: ProducerState) => state.update(sent({ id: 1, sequence: 0 }), 0),
+      (state: ProducerState) => state.clear()
+    ]) {
+      const state = new ProducerState(1)
+      state.update(sent({ id: second, sequence: 0 }), 0)
+      remove(state)
+      expect(state.latestGenerationOf(7)).to.equal(7)
+    }
+  })
+
+  it('keeps the ids safe integers and in order when the generations wrap around', () => {
+    let id = 2 ** 41 - 1
+    for (let step = 0; step < 300_000; step++) {
+      const next = nextGeneration(id)
+      if (!Number.isSafeInteger(next + 8) || !isLaterGeneration(next, id) || isLaterGeneration(id, next)) {
+        expect.fail(`${next} does not follow ${id}`)
+      }
+      id = next
+    }
   })
 })

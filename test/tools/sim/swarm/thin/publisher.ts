@@ -1,7 +1,8 @@
-// A client of `Records.Publish` that sends each attempt to any broker. It retries, replays and gives up calls, and
-// sometimes sends a used token with other records.
+// A client of `Records.Publish` that sends each attempt to any broker. It retries, replays and abandons calls, and
+// sometimes sends a used token with other records. A proxy delays some attempts until later calls have been made.
 
-import type { ErrorName } from '../../../../../src/lib/base/error-code.ts'
+import { decodeToken, encodeToken, EPOCH_MAX } from '../../../../../broker/records/publish/producer-token.ts'
+import { valueOf, WeirError, type ErrorName } from '../../../../../src/lib/base/error-code.ts'
 import type { PublishRequest, PublishResponse, WireRecord } from '../../../../../src/lib/rpc/messages.ts'
 import { methods } from '../../../../../src/lib/rpc/protos.ts'
 import { PublishHistory, type PublishedCall } from '../../checkers/publish-history.ts'
@@ -35,6 +36,8 @@ class Publisher {
   readonly #history: PublishHistory
   /** The latest requests, whose tokens are used. */
   readonly #earlier: PublishRequest[] = []
+  /** The attempts that timed out in the proxy, and have not reached a broker yet. */
+  readonly #delayed: PublishRequest[] = []
   #chain = {}
 
   constructor(client: ThinClient, topic: string, history: PublishHistory) {
@@ -52,19 +55,36 @@ class Publisher {
     for (let isDone = false; !isDone; ) {
       await swarm.world.sleep(random.below(1_500))
       const isLast = !swarm.isRunning
-      const request = this.#drawRequest(token)
+      const request = this.#drawRequest(client.isOnceIn(4) ? this.#nearLastEpoch(token) : token)
       this.#history.sending(callOf(request), this.#chain)
-      let response = await this.#complete(request)
+      const isDelayed = client.isOnceIn(5)
+      let response = isDelayed && !client.isOnceIn(4) ? undefined : await this.#complete(request)
+      if (response !== undefined && client.isOnceIn(2)) await this.#deliverDelayed()
+      if (isDelayed) this.#delayed.push(request)
       if (response !== undefined && client.isOnceIn(4)) {
         await swarm.world.sleep(random.below(pick(random, [100, 100, 4_000])))
         response = (await this.#complete(request)) ?? response
       }
       if (this.#earlier.push(request) > REMEMBERED_CALLS) this.#earlier.shift()
       if (client.isOnceIn(4)) await this.#reuseToken(pick(random, [request, pick(random, this.#earlier)]))
-      token = response?.producerToken ?? (await this.#renew(token))
+      token = response?.producerToken ?? (await this.#renew(request.producerToken))
       isDone = isLast && response !== undefined
     }
+    await this.#deliverDelayed()
     swarm.goals.delete(name)
+  }
+
+  /** Stands for thousands of calls that went to no partition, such as renewals. */
+  #nearLastEpoch(bytes: Uint8Array): Uint8Array {
+    const token = valueOf(decodeToken(bytes))
+    return encodeToken({ ...token, epoch: Math.max(token.epoch, EPOCH_MAX - this.#client.random.below(3)) })
+  }
+
+  async #deliverDelayed(): Promise<void> {
+    for (const request of this.#delayed.splice(0)) {
+      this.#client.trace('has a delayed attempt delivered')
+      await this.#attempt(request, true)
+    }
   }
 
   async #renew(token: Uint8Array): Promise<Uint8Array> {
@@ -77,7 +97,7 @@ class Publisher {
     }
   }
 
-  /** Repeats a request until it succeeds. Returns undefined if the client gives it up. */
+  /** Repeats a request until it succeeds. Returns undefined if the client abandons it. */
   async #complete(request: PublishRequest): Promise<PublishResponse | undefined> {
     for (;;) {
       const result = await this.#attempt(request)
@@ -108,6 +128,7 @@ class Publisher {
     // After a short timeout, the next attempt overlaps with this one.
     const timeoutMs = client.isOnceIn(4) ? 1 + random.below(Math.ceil(4 * swarm.plan.latencyMs[1]) + 10) : 3_000
     client.trace(`publishes [${call.records.map(({ id }) => id).join()}] through ${broker.address} in ${timeoutMs} ms`)
+    this.#history.attempting(call)
     try {
       const response = await broker.call(methods.records.publish, request, timeoutMs)
       client.trace(`stored [${response.positions.map(({ offset, partition }) => `${partition}@${offset}`).join()}]`)
@@ -115,6 +136,7 @@ class Publisher {
       if (call.records.length > 0) swarm.used('thin clients', this.#topic)
       return response
     } catch (error) {
+      if (error instanceof WeirError && error.metadata !== undefined) this.#history.failed(call, error.metadata)
       const result = client.checkFailure(error, ({ name }) => (name === STALE_TOKEN ? isStale : this.#hasCause(name)))
       await swarm.world.sleep(random.below(pick(random, [5, 400])))
       return result
