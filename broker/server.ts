@@ -79,8 +79,9 @@ export interface RunningBroker {
   readonly authenticator: Authenticator | undefined
   readonly access: Access
   /**
-   * Shuts down gracefully: requests a last restore point, waits up to `drain.timeout.ms` for leadership to move to
-   * other brokers, responds to parked requests, flushes the logs and writes the clean shutdown marker.
+   * Shuts down gracefully: requests a last restore point, waits up to `drain.timeout.ms` for leadership and
+   * subscribers to move to other brokers, responds to parked requests, flushes the logs and writes the clean shutdown
+   * marker.
    */
   close(): Promise<void>
 }
@@ -344,7 +345,8 @@ async function shutDown(config: BrokerConfig, components: BrokerComponents): Pro
   membership.readiness.close()
   listeners.grpc.setServing(false)
   await components.remote.takeLastPoint()
-  await membership.lifecycle.drain(config['drain.timeout.ms'])
+  const drained = membership.lifecycle.drain(config['drain.timeout.ms'])
+  await Promise.all([drained, listeners.records.handOver(drained, config['drain.timeout.ms'])])
   const { brokerEpoch } = membership.lifecycle
   await closeInOrder(shutdownOrder(components))
   await logs.close(brokerEpoch)

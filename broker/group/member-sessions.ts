@@ -11,6 +11,8 @@ const FIRST_JOIN_MAX_MS = 300_000
 export interface SessionMember {
   readonly instanceId: string | null
   readonly sessionTimeoutMs: number
+  /** See `HELD_CLIENT_ID_PREFIX`. */
+  readonly isHeld?: boolean
   /** The timer that expires the member's session unless another request arrives first. */
   session: Timer | undefined
   /** The abort signal of the connection that carried the last request. Undefined if lost connections are ignored. */
@@ -90,8 +92,8 @@ export class MemberSessions<M extends SessionMember> {
    * client quickly, because its connections close immediately.
    *
    * By default, the grace period applies only to gRPC members, because the SDK reconnects immediately. A healthy Kafka
-   * client might not reconnect until its next heartbeat. Static members keep their full session timeout. So do members
-   * that the broker disconnected because their authentication expired or was revoked.
+   * client might not reconnect until its next heartbeat. Static and held members keep their full session timeout. So
+   * do members that the broker disconnected because their authentication expired or was revoked.
    */
   #watchConnection(member: M, client: GroupClient): void {
     const { protocol, signal } = client
@@ -99,7 +101,7 @@ export class MemberSessions<M extends SessionMember> {
     if (member.connection === signal) return
     unwatch(member)
     member.connection = graceMs === 0 ? undefined : signal
-    if (graceMs <= 0 || member.instanceId !== null) return
+    if (graceMs <= 0 || member.instanceId !== null || member.isHeld === true) return
     watch(member, signal, () => {
       if (signal.reason === AUTHENTICATION_ENDED) return
       this.#deps.timers.after(graceMs, () => {

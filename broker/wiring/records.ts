@@ -18,6 +18,8 @@ import type { Security } from './security.ts'
 export interface RecordsService {
   readonly forClients: readonly Handler[]
   readonly forBrokers: readonly Handler[]
+  /** See `Subscriptions.handOver`. */
+  handOver(drained: Promise<unknown>, timeoutMs: number): Promise<void>
   close(): Promise<void>
 }
 
@@ -78,6 +80,7 @@ export function createRecordsService(
     forBrokers: [
       stream(methods.replica.appendPublished, (incoming, caller) => serveForwardedAppends(publishing, incoming, caller))
     ],
+    handOver: (drained, timeoutMs) => subscriptions.handOver(drained, timeoutMs),
     close: async () => {
       await Promise.all([publisher.close(), subscriptions.close()])
     }

@@ -2,7 +2,11 @@
 // delivery, and the watchers to notify when a member needs reconciliation.
 
 import { getOrCreate } from '../../../src/lib/base/maps.ts'
-import { SUBSCRIBER_CLIENT_ID_PREFIX, SUBSCRIBER_SESSION_TIMEOUT_MS } from '../../../src/lib/base/records-service.ts'
+import {
+  HELD_CLIENT_ID_PREFIX,
+  SUBSCRIBER_CLIENT_ID_PREFIX,
+  SUBSCRIBER_SESSION_TIMEOUT_MS
+} from '../../../src/lib/base/records-service.ts'
 import { StringMap } from '../../../src/lib/base/string-map.ts'
 import type { Timer, Timers } from '../../../src/lib/ports.ts'
 import type { AssignmentDelivery } from './assignment-delivery.ts'
@@ -15,6 +19,7 @@ import { consumerSessionTimeoutOf, type GroupCoordinatorSettings } from '../grou
 interface LiveMember extends SessionMember {
   readonly id: string
   sessionTimeoutMs: number
+  isHeld?: boolean
   /** The rebalance timeout, which runs while the group is waiting for this member. */
   deadline: Timer | undefined
   delivery: AssignmentDelivery
@@ -73,9 +78,12 @@ export class MemberLiveness {
   }
 
   #liveMember({ id, metadata }: ConsumerMember): LiveMember {
-    const { classicMemberMetadata, instanceId } = metadata
+    const { classicMemberMetadata, clientId, instanceId, rebalanceTimeoutMs } = metadata
     const { groupId, settings } = this.#deps
-    const sessionTimeoutMs = classicMemberMetadata?.sessionTimeoutMs ?? consumerSessionTimeoutOf(settings, groupId)
+    const isHeld = clientId.startsWith(HELD_CLIENT_ID_PREFIX)
+    const sessionTimeoutMs = isHeld
+      ? rebalanceTimeoutMs
+      : (classicMemberMetadata?.sessionTimeoutMs ?? consumerSessionTimeoutOf(settings, groupId))
     let live = this.#live.get(id)
     if (live === undefined) {
       live = {
@@ -90,6 +98,7 @@ export class MemberLiveness {
       this.#live.set(id, live)
     }
     live.sessionTimeoutMs = sessionTimeoutMs
+    live.isHeld = isHeld
     return live
   }
 

@@ -435,7 +435,8 @@ export class StreamMember {
     const offsets = await this.#fetchStableOffsets(step.assigned)
     if (!offsets.ok) return offsets.fault
     const assigned = offsets.value.map((one, index) => ({ ...one, topicId: step.assigned[index]!.topicId }))
-    this.#send({ fault: undefined, number: step.number, revoked: step.revoked, assigned })
+    const update = { fault: undefined, number: step.number, revoked: step.revoked, assigned }
+    this.#send(this.#handover.hasLost ? { ...update, lost: true } : update)
     return undefined
   }
 

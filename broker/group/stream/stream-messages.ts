@@ -45,6 +45,8 @@ export interface MemberUpdate {
   readonly number: number
   readonly revoked: readonly MemberPartition[]
   readonly assigned: readonly AssignedOffset[]
+  /** Set if other members may already own the revoked partitions. */
+  readonly lost?: true
   /** The number of the client's latest heartbeat. Undefined for a client that sends no heartbeats. */
   readonly heartbeat: number | undefined
 }

@@ -9,7 +9,8 @@ const TOPICS_MAX = 1_000
 const OFFSETS_MAX = 10_000
 /** The defaults are those of max.poll.records and max.poll.interval.ms in Kafka's consumer. */
 const MAX_RECORDS = { min: 1, max: 10_000, default: 500 }
-const ACK_TIMEOUT_MS = { min: 1_000, max: 86_400_000, default: 300_000 }
+export const ACK_TIMEOUT_MS = { min: 1_000, max: 86_400_000, default: 300_000 }
+const ID_CHARACTERS = { min: 0, max: 255 }
 const CLOCK_SKEW_MS = 60_000
 const NOT_NEGATIVE = { min: 0, max: Number.MAX_SAFE_INTEGER }
 
@@ -25,10 +26,16 @@ export interface SubscribeOptions {
   readonly isolation: 'read_committed' | 'read_uncommitted'
   readonly maxRecords: number
   readonly ackTimeoutMs: number
+  readonly isPaced: boolean
+  readonly reportsAssignments: boolean
+  readonly hasHeartbeats: boolean
+  readonly clientId: string
+  readonly previousMemberId: string | undefined
 }
 
 /** Throws WeirError if the request is invalid. */
-export function subscribeOptions(open: SubscribeOpen, nowMs: number): SubscribeOptions {
+export function subscribeOptions(open: SubscribeOpen, host: string, nowMs: number): SubscribeOptions {
+  const { clientId = '', previousMemberId = '' } = open
   const { fromEnd, fromTimeMs, group, offsets, topics, untilEnd, untilTimeMs } = open
   const maxRecords = open.maxRecords || MAX_RECORDS.default
   const ackTimeoutMs = open.ackTimeoutMs || ACK_TIMEOUT_MS.default
@@ -37,6 +44,8 @@ export function subscribeOptions(open: SubscribeOpen, nowMs: number): SubscribeO
       checkRange('number of offsets', offsets.length, { min: 0, max: OFFSETS_MAX }) ??
       checkRange('max_records', maxRecords, MAX_RECORDS) ??
       checkRange('ack_timeout_ms', ackTimeoutMs, ACK_TIMEOUT_MS) ??
+      checkRange('length of client_id', clientId.length, ID_CHARACTERS) ??
+      checkRange('length of previous_member_id', previousMemberId.length, ID_CHARACTERS) ??
       checkRange('from_time_ms', fromTimeMs ?? 0, NOT_NEGATIVE) ??
       checkNotFuture(fromTimeMs ?? 0, nowMs) ??
       checkRange('until_time_ms', untilTimeMs ?? 0, NOT_NEGATIVE) ??
@@ -56,7 +65,12 @@ export function subscribeOptions(open: SubscribeOpen, nowMs: number): SubscribeO
     until: positionOf(untilEnd, untilTimeMs),
     isolation: open.readUncommitted ? 'read_uncommitted' : 'read_committed',
     maxRecords,
-    ackTimeoutMs
+    ackTimeoutMs,
+    isPaced: open.paced === true,
+    reportsAssignments: open.assignments === true,
+    hasHeartbeats: open.heartbeats === true,
+    clientId: clientId || host,
+    previousMemberId: previousMemberId || undefined
   }
 }
 

@@ -3,15 +3,23 @@
 import { ErrorCode, fault, type Fault, type WeirError } from '../../../src/lib/base/error-code.ts'
 import type { FetchedChunk } from '../../../src/client/consumer/chunk-queue.ts'
 import type { FetchedPartition } from '../../../src/client/consumer/fetched-partition.ts'
-import type { SubscribeNotice, SubscribeResponse } from '../../../src/lib/rpc/messages.ts'
+import type { SubscribeAssignment, SubscribeNotice, SubscribeResponse } from '../../../src/lib/rpc/messages.ts'
 import type { WithEncodedRecords } from '../../../src/lib/rpc/record-encoder.ts'
 import type { RecordList } from './response-cutter.ts'
 
-const MEMBERSHIP_LOST: ReadonlySet<number> = new Set([
+/** Even with the longest topic names, an assignment of this many partitions fits in a response. */
+const ASSIGNMENT_PARTITIONS_MAX = 4_000
+const MEMBERSHIP_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.STALE_MEMBER_EPOCH,
   ErrorCode.FENCED_MEMBER_EPOCH,
   ErrorCode.UNKNOWN_MEMBER_ID
 ])
+
+export const MEMBERSHIP_LOST = fault(
+  'COORDINATOR_NOT_AVAILABLE',
+  'this member was removed from its group',
+  'open a new stream to rejoin the group'
+)
 
 export const ACK_REQUIRED: SubscribeNotice = {
   reason: 'ACK_REQUIRED',
@@ -37,6 +45,26 @@ export function partitionResponse(
   return { number, topic, partition, nextOffset, topicId, records: [], notice, encodedRecords }
 }
 
+export function* assignmentsOf(
+  memberId: string,
+  change: 'assigned' | 'lost' | 'revoked',
+  partitions: readonly FetchedPartition[]
+): Iterable<SubscribeAssignment> {
+  for (let at = 0; at < partitions.length; at += ASSIGNMENT_PARTITIONS_MAX) {
+    const some = partitions.slice(at, at + ASSIGNMENT_PARTITIONS_MAX)
+    const named = some.map(({ partition, topic }) => ({ topic, partition }))
+    yield { memberId, assigned: [], revoked: [], lost: [], [change]: named }
+  }
+}
+
+export function ackTimeout(duty: string, ackTimeoutMs: number): Fault {
+  return fault(
+    'POLICY_VIOLATION',
+    `the subscriber did not ${duty} within ack_timeout_ms=${ackTimeoutMs}`,
+    'if processing takes that long, lower max_records or increase ack_timeout_ms'
+  )
+}
+
 /** Returns a notice if the chunk reports that the consumer had to leave its offset. */
 export function noticeOf({ movedFrom, nextOffset, partition }: FetchedChunk): SubscribeNotice | null {
   if (movedFrom === undefined || movedFrom === nextOffset) return null
@@ -56,8 +84,7 @@ export function noticeOf({ movedFrom, nextOffset, partition }: FetchedChunk): Su
 /** Translates an error of the consumer, whose code and hint may suit only a client that is a group member itself. */
 export function streamFault(error: WeirError): Fault {
   const { code, hint, message } = error
-  if (MEMBERSHIP_LOST.has(code))
-    return fault('COORDINATOR_NOT_AVAILABLE', message, 'open a new stream to rejoin the group')
+  if (MEMBERSHIP_ERRORS.has(code)) return { ...MEMBERSHIP_LOST, message }
   if (code === ErrorCode.GROUP_ID_NOT_FOUND) return fault('INCONSISTENT_GROUP_PROTOCOL', message, hint)
   if (code === ErrorCode.OFFSET_OUT_OF_RANGE) return { code, message, hint: 'correct or remove its entry in `offsets`' }
   return error.fault()

@@ -1,25 +1,24 @@
 // Starts the SDK consumer that reads for a subscription.
 
 import { noop } from '../../../src/lib/base/async.ts'
-import { SUBSCRIBER_SESSION_TIMEOUT_MS } from '../../../src/lib/base/records-service.ts'
+import { SUBSCRIBER_CLIENT_ID_PREFIX, SUBSCRIBER_SESSION_TIMEOUT_MS } from '../../../src/lib/base/records-service.ts'
 import type { ClusterClient } from '../../../src/client/cluster/cluster-client.ts'
 import type { ChunkSource } from '../../../src/client/consumer/chunk-source.ts'
 import { consumerSettings } from '../../../src/client/consumer/consumer-settings.ts'
 import { WeirConsumer } from '../../../src/client/consumer/consumer.ts'
 import { WeirGroupConsumer } from '../../../src/client/group/group-consumer.ts'
-import type { SubscribeOptions } from './subscribe-options.ts'
+import { ACK_TIMEOUT_MS, type SubscribeOptions } from './subscribe-options.ts'
 
 export interface ConsumerContext {
   readonly cluster: ClusterClient
   readonly maxBufferedBytes: number
-  readonly clientId: string
   /** The partition count of each topic when the stream was opened. */
   readonly partitionCounts: ReadonlyMap<string, number>
 }
 
 export function startConsumer(
-  { ackTimeoutMs, allTopics, from, group, isolation, offsets, topics, until }: SubscribeOptions,
-  { clientId, cluster, maxBufferedBytes, partitionCounts }: ConsumerContext
+  { allTopics, clientId, from, group, isolation, offsets, previousMemberId, topics, until }: SubscribeOptions,
+  { cluster, maxBufferedBytes, partitionCounts }: ConsumerContext
 ): ChunkSource {
   const options = { topics: allTopics, from, isolation, maxBufferedBytes, ...(until !== undefined && { until }) }
   if (group === undefined) {
@@ -40,8 +39,9 @@ export function startConsumer(
   const source: ChunkSource = new WeirGroupConsumer(cluster, {
     ...options,
     group,
-    clientId,
-    rebalanceTimeoutMs: ackTimeoutMs,
+    clientId: SUBSCRIBER_CLIENT_ID_PREFIX + clientId,
+    // Only the entry broker can tell whether the client is making progress, so it enforces the timeout.
+    rebalanceTimeoutMs: ACK_TIMEOUT_MS.max,
     sessionTimeoutMs: SUBSCRIBER_SESSION_TIMEOUT_MS,
     // Without a committed offset, the next member would start at a later end, and skip unacknowledged records.
     onAssigned: from === 'end' ? commit : noop,
@@ -54,5 +54,6 @@ export function startConsumer(
       throw error
     }
   }).chunks(({ partition, topic }) => (from === 'end' && partition >= partitionCounts.get(topic)! ? 'start' : from))
+  if (previousMemberId !== undefined) source.member!.release(previousMemberId)
   return source
 }

@@ -1,22 +1,31 @@
 // An open Subscribe stream. It passes the consumer's records to the client, and the client's acks to the consumer.
 
 import type { Quotas } from '../../../src/lib/access/quotas.ts'
-import { noop, withTimeout, yieldToEventLoop } from '../../../src/lib/base/async.ts'
+import { withTimeout, yieldToEventLoop } from '../../../src/lib/base/async.ts'
 import { fault, weirError, WeirError, type Fault } from '../../../src/lib/base/error-code.ts'
 import type { Lease } from '../../../src/lib/base/memory/memory-pool.ts'
+import { SUBSCRIBER_SESSION_TIMEOUT_MS } from '../../../src/lib/base/records-service.ts'
 import type { FetchedChunk } from '../../../src/client/consumer/chunk-queue.ts'
 import type { ChunkSource } from '../../../src/client/consumer/chunk-source.ts'
 import type { ErrorBoundary } from '../../../src/lib/error-boundary.ts'
-import type { Caller, Clock, Logger, MessageStream, Timer } from '../../../src/lib/ports.ts'
-import type { SubscribeRequest, SubscribeResponse } from '../../../src/lib/rpc/messages.ts'
-import { AckWindow } from './ack-window.ts'
+import type { Caller, Clock, Logger, MessageStream } from '../../../src/lib/ports.ts'
+import type { SubscribeAssignment, SubscribeRequest, SubscribeResponse } from '../../../src/lib/rpc/messages.ts'
 import { ResponseCutter, type CutterDependencies, type RecordList } from './response-cutter.ts'
 import type { SubscribeOptions } from './subscribe-options.ts'
-import { ACK_REQUIRED, heartbeat, LEFT_EARLY, noticeOf, partitionResponse, streamFault } from './subscribe-responses.ts'
+import {
+  ACK_REQUIRED,
+  ackTimeout,
+  heartbeat,
+  LEFT_EARLY,
+  noticeOf,
+  partitionResponse,
+  streamFault
+} from './subscribe-responses.ts'
+import { SubscriberMember } from './subscriber-member.ts'
 
+/** The interval of the broker's heartbeats, without and with `SubscribeOpen.heartbeats`. */
 const HEARTBEAT_MS = 5_000
-/** The acks that arrive within this time share a commit. */
-const COMMIT_DELAY_MS = 50
+const MUTUAL_HEARTBEAT_MS = 1_000
 /** How long the final commit may take when the stream ends normally, and when it has failed. */
 const LEAVE_TIMEOUT_MS = 30_000
 const ABORT_TIMEOUT_MS = 2_000
@@ -26,6 +35,11 @@ const STEPS_PER_TURN = 200
 const PREFETCH_POOL_FRACTION = 3 / 4
 const QUOTA = 'consumer_byte_rate'
 const NO_BYTES = new Uint8Array(0)
+const CLIENT_SILENT = fault(
+  'REQUEST_TIMED_OUT',
+  `the subscriber sent no heartbeat for ${SUBSCRIBER_SESSION_TIMEOUT_MS} ms`,
+  'with `heartbeats`, send a message every second, also while a record is being processed'
+)
 
 export interface SubscriptionDependencies extends CutterDependencies {
   readonly clock: Clock
@@ -45,19 +59,19 @@ export class Subscription {
   readonly #options: SubscribeOptions
   readonly #source: ChunkSource
   readonly #cutter: ResponseCutter
-  /** It stays empty without a group. */
-  readonly #window: AckWindow
+  /** Undefined without a group. */
+  readonly #member: SubscriberMember | undefined
   #number = 0
   #sentMs: number
+  /** The time of the latest request, if the client must send heartbeats. */
+  #heardMs: number | undefined
   #unsentBytes = 0
-  /** The times since which the client has owed an ack, has not read, and has delayed a rebalance. */
-  #ackDueSinceMs: number | undefined
+  /** The time since which the client has not read its responses. */
   #blockedSinceMs: number | undefined
-  #revokingSinceMs: number | undefined
   #throttledSinceMs: number | undefined
-  #commitTimer: Timer | undefined
   #lease: Lease | undefined
   #isStopped = false
+  #isHeld = false
   #failure: Fault | undefined
 
   constructor(deps: SubscriptionDependencies, subscriber: Subscriber, options: SubscribeOptions, source: ChunkSource) {
@@ -66,24 +80,37 @@ export class Subscription {
     this.#options = options
     this.#source = source
     this.#cutter = new ResponseCutter(deps)
-    this.#window = new AckWindow(options.maxRecords)
     this.#sentMs = deps.clock.monotonicMs()
+    this.#heardMs = options.hasHeartbeats ? this.#sentMs : undefined
+    const stream = {
+      clock: deps.clock,
+      boundary: subscriber.boundary,
+      announce: (assignment: SubscribeAssignment) => this.#announce(assignment),
+      wake: () => source.wake(),
+      stop: (failure: Fault) => this.stop(failure)
+    }
+    this.#member = source.member && new SubscriberMember(stream, options, source.member)
   }
 
   /** Delivers until the subscription stops, and then commits and leaves. Resolves with the stream's error, if any. */
   async run(): Promise<Fault | undefined> {
-    const { boundary } = this.#subscriber
     try {
       await this.#deliver().catch((error: unknown) => this.#fail(error))
-      const timeoutMs = this.#failure === undefined ? LEAVE_TIMEOUT_MS : ABORT_TIMEOUT_MS
-      const timedOut = () => weirError('REQUEST_TIMED_OUT', `the acks were not committed within ${timeoutMs} ms`)
-      const left = this.#source.member?.leave() ?? Promise.resolve()
-      await withTimeout(boundary, left, timeoutMs, timedOut).catch((error: unknown) => this.#fail(error))
+      if (this.#member !== undefined) await this.#leave(this.#member)
       return this.#failure
     } finally {
-      if (this.#commitTimer !== undefined) boundary.cancel(this.#commitTimer)
       this.#lease?.release()
     }
+  }
+
+  async #leave(member: SubscriberMember): Promise<void> {
+    const timeoutMs = this.#failure === undefined ? LEAVE_TIMEOUT_MS : ABORT_TIMEOUT_MS
+    const timedOut = () => weirError('REQUEST_TIMED_OUT', `the acks were not committed within ${timeoutMs} ms`)
+    const left = this.#isHeld ? member.hold() : member.leave(this.#failure)
+    await withTimeout(this.#subscriber.boundary, left, timeoutMs, timedOut).catch((error: unknown) => {
+      this.#fail(error)
+      member.reportLoss()
+    })
   }
 
   stop(failure?: Fault): void {
@@ -92,22 +119,39 @@ export class Subscription {
     this.#source.wake()
   }
 
-  acknowledge(number: number): void {
-    if (number < 0 || number > this.#number) {
-      const message = `invalid ack ${number}: the latest response on this stream has number ${this.#number}`
-      return this.stop(fault('INVALID_REQUEST', message, 'acknowledge only the responses of the same stream'))
-    }
-    const { member } = this.#source
-    if (member === undefined || this.#isStopped || number < (this.#window.oldest ?? Infinity)) return
-    for (const { nextOffset, partition } of this.#window.acknowledge(number)) member.acknowledge(partition, nextOffset)
-    this.#ackDueSinceMs = this.#window.oldest === undefined ? undefined : this.#deps.clock.monotonicMs()
-    this.#source.wake()
-    this.#scheduleCommit()
+  /** Revokes the member's partitions, and resolves when its acks are committed. Returns undefined without a group. */
+  handOver(): Promise<void> | undefined {
+    return this.#member?.handOver()
+  }
+
+  /** Stops a member whose handover has timed out. If `canHold`, one that knows its member id keeps its partitions. */
+  abandonHandover(failure: Fault, canHold: boolean): void {
+    if (this.#isStopped || this.#member === undefined) return
+    this.#isHeld = canHold && this.#options.reportsAssignments && this.#member.isBusy
+    const hint = 'finish the current record, and then open a new stream with `previous_member_id`'
+    this.stop(this.#isHeld ? { ...failure, hint } : failure)
+  }
+
+  receive(request: SubscribeRequest): void {
+    if (this.#isStopped) return
+    if (this.#heardMs !== undefined) this.#heardMs = this.#deps.clock.monotonicMs()
+    const invalid =
+      this.#checkNumber('ack', request.ack) ??
+      this.#checkNumber('discard', request.discard ?? 0) ??
+      this.#member?.receive(request)
+    if (invalid !== undefined) this.stop(invalid)
+  }
+
+  #checkNumber(field: string, number: number): Fault | undefined {
+    if (number >= 0 && number <= this.#number) return undefined
+    const message = `invalid ${field} ${number}: the latest response on this stream has number ${this.#number}`
+    return fault('INVALID_REQUEST', message, 'acknowledge only the responses of the same stream')
   }
 
   /** Called when the client has closed its side of the stream. */
   requestsEnded(): void {
-    if (this.#source.member === undefined) return
+    this.#heardMs = undefined
+    if (this.#member === undefined) return
     if (this.#number === 0) this.#send(heartbeat(0, LEFT_EARLY))
     this.stop()
   }
@@ -121,28 +165,25 @@ export class Subscription {
   tick(): void {
     if (this.#isStopped) return
     const nowMs = this.#deps.clock.monotonicMs()
-    const isAckDue = this.#ackDueSinceMs !== undefined
-    const delaysRebalance = isAckDue && this.#source.member!.isRevoking()
-    this.#revokingSinceMs = delaysRebalance ? (this.#revokingSinceMs ?? nowMs) : undefined
-    const overdue =
-      this.#checkTimeout(this.#ackDueSinceMs, `acknowledge response ${this.#window.oldest}`) ??
-      this.#checkTimeout(this.#revokingSinceMs, 'acknowledge all responses before a rebalance') ??
-      (isAckDue ? undefined : this.#checkTimeout(this.#blockedSinceMs, 'read its responses'))
+    const overdue = this.#checkClient(nowMs) ?? this.#member?.checkTimeouts()
     if (overdue !== undefined) return this.stop(overdue)
     if (this.#mustFreeMemory()) this.#source.wake()
-    if (this.#blockedSinceMs !== undefined || nowMs - this.#sentMs < HEARTBEAT_MS) return
-    const isPaused = this.#window.isFull || delaysRebalance || this.#source.isFinished()
-    this.#send(heartbeat(this.#number, isPaused && this.#window.oldest === 1 ? ACK_REQUIRED : null))
+    const intervalMs = this.#options.hasHeartbeats ? MUTUAL_HEARTBEAT_MS : HEARTBEAT_MS
+    if (this.#blockedSinceMs !== undefined || nowMs - this.#sentMs < intervalMs) return
+    this.#send(heartbeat(this.#number, this.#waitsForFirstAck ? ACK_REQUIRED : null))
   }
 
-  #checkTimeout(sinceMs: number | undefined, duty: string): Fault | undefined {
+  #checkClient(nowMs: number): Fault | undefined {
     const { ackTimeoutMs } = this.#options
-    if (sinceMs === undefined || this.#deps.clock.monotonicMs() - sinceMs < ackTimeoutMs) return undefined
-    return fault(
-      'POLICY_VIOLATION',
-      `the subscriber did not ${duty} within ack_timeout_ms=${ackTimeoutMs}`,
-      'if processing takes that long, lower max_records or increase ack_timeout_ms'
-    )
+    if (nowMs - (this.#heardMs ?? nowMs) >= SUBSCRIBER_SESSION_TIMEOUT_MS) return CLIENT_SILENT
+    const isUnread = this.#member?.isBusy !== true && nowMs - (this.#blockedSinceMs ?? nowMs) >= ackTimeoutMs
+    return isUnread ? ackTimeout('read its responses', ackTimeoutMs) : undefined
+  }
+
+  get #waitsForFirstAck(): boolean {
+    const member = this.#member
+    if (member?.window.oldest?.number !== 1 || member.stalledMs < HEARTBEAT_MS) return false
+    return !member.canDeliver || this.#source.isFinished()
   }
 
   async #deliver(): Promise<void> {
@@ -153,7 +194,7 @@ export class Subscription {
       else if (this.#mustFreeMemory()) this.#source.suspend()
       const chunk = this.#source.peek()
       const isTranscoded = this.#cutter.select(chunk)
-      if (chunk === undefined && this.#window.oldest === undefined && this.#source.isFinished()) return this.stop()
+      if (chunk === undefined && this.#member?.isBusy !== true && this.#source.isFinished()) return this.stop()
       const pauseMs = chunk === undefined || isTranscoded ? 0 : this.#quotaPauseMs()
       if (chunk === undefined || pauseMs > 0 || !this.#canSend(chunk)) {
         this.#leaseBuffers()
@@ -161,7 +202,7 @@ export class Subscription {
       } else if (steps % STEPS_PER_TURN === 0) await yieldToEventLoop(boundary)
       else if (chunk.bytes.length === 0) {
         this.#respond(chunk, { encodedRecords: NO_BYTES, count: 0, nextOffset: chunk.nextOffset })
-      } else if (isTranscoded) this.#respond(chunk, this.#cutter.cut(this.#options.maxRecords))
+      } else if (isTranscoded) this.#respond(chunk, this.#cutter.cut(this.#responseRecordsMax))
       else {
         const addedBytes = await this.#cutter.transcode(caller.memory?.fetchBytesMax ?? Infinity)
         quotas.record(caller, QUOTA, addedBytes)
@@ -176,8 +217,12 @@ export class Subscription {
     return this.#deps.quotas.pauseMs(this.#subscriber.caller, QUOTA, this.#throttledSinceMs)
   }
 
+  get #responseRecordsMax(): number {
+    return this.#member?.window.responseRecordsMax ?? this.#options.maxRecords
+  }
+
   get #isClientBehind(): boolean {
-    return this.#blockedSinceMs !== undefined || this.#window.isFull
+    return this.#blockedSinceMs !== undefined || this.#member?.canDeliver === false
   }
 
   /** Otherwise, the budget would close the connection of a client that is still within its `ack_timeout_ms`. */
@@ -190,7 +235,7 @@ export class Subscription {
   #canSend({ movedFrom = 0, nextOffset }: FetchedChunk): boolean {
     if (this.#isClientBehind) return false
     // After a move backward, the ack of an earlier response would commit records that are yet to be processed.
-    return movedFrom <= nextOffset || this.#window.oldest === undefined
+    return movedFrom <= nextOffset || this.#member?.isBusy !== true
   }
 
   #respond(chunk: FetchedChunk, list: RecordList): void {
@@ -199,18 +244,19 @@ export class Subscription {
     // Transaction markers and aborted records only advance the position.
     if (count === 0 && chunk.movedFrom === undefined) return this.#source.advance(chunk, nextOffset)
     const number = ++this.#number
-    const { member } = this.#source
-    if (member !== undefined) {
-      member.deliver(partition, nextOffset)
-      this.#window.add({ number, partition, nextOffset, count, bytes: encodedRecords.length })
-      this.#ackDueSinceMs ??= this.#deps.clock.monotonicMs()
-    }
+    this.#member?.deliver(number, partition, list)
     this.#source.advance(chunk, nextOffset)
     const notice = noticeOf(chunk)
     if (notice !== null && notice.previousOffset >= 0) {
       this.#deps.logger.warn('subscription offset out of range', { group: this.#options.group, reason: notice.message })
     }
     this.#send(partitionResponse(number, partition, list, notice), encodedRecords.length)
+  }
+
+  #announce(assignment: SubscribeAssignment): number {
+    if (assignment.lost.length === 0) this.#number++
+    this.#send({ ...heartbeat(this.#number, null), assignment })
+    return this.#number
   }
 
   #send(response: SubscribeResponse, recordBytes = 0): void {
@@ -231,24 +277,6 @@ export class Subscription {
     if (bytes === (this.#lease?.bytes ?? 0)) return
     this.#lease?.release()
     this.#lease = bytes === 0 ? undefined : this.#subscriber.caller.memory?.holdResponse(bytes)
-  }
-
-  /** At most one of these commits is pending. The consumer's periodic commit retries and reports a failure. */
-  #scheduleCommit(): void {
-    this.#commitTimer ??= this.#subscriber.boundary.after(COMMIT_DELAY_MS, () => {
-      const acknowledged = this.#acknowledged
-      const committed = this.#source.member!.commit().catch(noop)
-      this.#subscriber.boundary.spawn(
-        committed.then(() => {
-          this.#commitTimer = undefined
-          if (this.#acknowledged > acknowledged && !this.#isStopped) this.#scheduleCommit()
-        })
-      )
-    })
-  }
-
-  get #acknowledged(): number {
-    return (this.#window.oldest ?? this.#number + 1) - 1
   }
 
   #fail(error: unknown): void {

@@ -2,15 +2,18 @@
 
 import { SerialQueue, sleep } from '../../../src/lib/base/async.ts'
 import { fault, throwIf, WeirError, type Fault } from '../../../src/lib/base/error-code.ts'
+import { supports } from '../../../src/lib/base/features.ts'
 import { getOrCreate } from '../../../src/lib/base/maps.ts'
 import type { MemoryBudget } from '../../../src/lib/base/memory/memory-budget.ts'
 import { hostOf, type Principal } from '../../../src/lib/base/principal.ts'
-import { SUBSCRIBER_CLIENT_ID_PREFIX } from '../../../src/lib/base/records-service.ts'
+import { SUBSCRIBER_SESSION_TIMEOUT_MS } from '../../../src/lib/base/records-service.ts'
 import { ErrorBoundary, INTERNAL_ERROR, type BoundaryDependencies } from '../../../src/lib/error-boundary.ts'
 import { topicByName, type MetadataImage } from '../../../src/lib/metadata/image.ts'
+import { OFFSETS_TOPIC } from '../../../src/lib/metadata/topic-name.ts'
 import type { Caller, Network, Peer, Random, Timer } from '../../../src/lib/ports.ts'
 import type { SubscribeOpen } from '../../../src/lib/rpc/messages.ts'
 import { methods } from '../../../src/lib/rpc/protos.ts'
+import { coordinatorPartition } from '../../coordinator/coordinator-location.ts'
 import {
   checkConnected,
   checkExists,
@@ -32,8 +35,15 @@ const PREFETCH_BYTES_MAX = 4 * 1024 * 1024
 const OPEN_TIMEOUT_MS = 30_000
 const START_INTERVAL_MS = 5
 const TICK_MS = 500
+/**
+ * How long subscriptions continue once this broker counts as cut off from the controller, which takes two seconds. They
+ * end before their sessions can expire at a new coordinator, of which this broker would not learn.
+ */
+const DISCONNECTED_MS_MAX = SUBSCRIBER_SESSION_TIMEOUT_MS - 3_000
+/** The part of a shutdown's timeout in which members can finish their records. The rest is for the final commits. */
+const HANDOVER_FRACTION = 0.9
 const ERROR_CONTEXT = { method: methods.records.subscribe.path }
-const OPEN_EXPECTED = fault('INVALID_REQUEST', 'expected `open` in the first message, and only `ack` in later ones')
+const OPEN_EXPECTED = fault('INVALID_REQUEST', 'expected `open` in the first message, and only acks in later ones')
 const CLOSED = fault('NETWORK_EXCEPTION', 'the stream was closed')
 
 export interface SubscriptionsDependencies
@@ -55,6 +65,7 @@ interface ActiveSubscription {
   readonly boundary: ErrorBoundary
   /** Returns an error if the subscription must end after a metadata change. */
   readonly recheck: () => Fault | undefined
+  readonly followCoordinator: () => void
   readonly ended: Promise<void>
 }
 
@@ -65,6 +76,7 @@ export class Subscriptions {
   readonly #turns = new SerialQueue()
   #waitingCount = 0
   #timer: Timer | undefined
+  #disconnectedSinceMs: number | undefined
   #closed: Fault | undefined
 
   constructor(deps: SubscriptionsDependencies) {
@@ -80,7 +92,7 @@ export class Subscriptions {
       boundary.cancel(openTimer)
       stream.pause()
       try {
-        const options = subscribeOptions(request, this.#deps.clock.wallMs())
+        const options = subscribeOptions(request, hostOf(caller.peer), this.#deps.clock.wallMs())
         await this.#waitForTurn()
         const image = await this.#admit(caller.principal, options)
         if (isClosed) return
@@ -94,7 +106,7 @@ export class Subscriptions {
     stream.handle({
       message: (request) => {
         if (subscription !== undefined) {
-          if (request.open === null) subscription.acknowledge(request.ack)
+          if (request.open === null) subscription.receive(request)
           else subscription.stop(OPEN_EXPECTED)
         } else if (request.open === null || request.ack !== 0) stream.destroy(OPEN_EXPECTED)
         else boundary.spawn(open(request.open))
@@ -128,13 +140,38 @@ export class Subscriptions {
     }
   }
 
-  /** Commits the acks and leaves the groups, so that the subscribers can continue on another broker at once. */
+  /**
+   * Starts a planned shutdown: hands the partitions of all members over, as in a rebalance. A member leaves only after
+   * `drained`, because its coordinator may be moving away from this broker, and the next one would keep waiting for it.
+   */
+  async handOver(drained: Promise<unknown>, timeoutMs: number): Promise<void> {
+    const { timers } = this.#deps
+    const closed = this.#refuseStreams()
+    const members = [...this.#active].flatMap((active) => {
+      const finished = active.subscription.handOver()
+      if (finished === undefined) return []
+      active.boundary.spawn(Promise.all([finished, drained]).then(() => active.subscription.stop(closed)))
+      return [active]
+    })
+    const timer = timers.after(Math.floor(timeoutMs * HANDOVER_FRACTION), () => {
+      const canHold = supports(this.#deps.image(), 'subscriberHandover')
+      for (const { subscription } of members) subscription.abandonHandover(closed, canHold)
+    })
+    await Promise.allSettled(members.map(({ ended }) => ended))
+    timers.cancel(timer)
+  }
+
+  /** Ends the remaining streams, so that their subscribers continue on another broker. */
   async close(): Promise<void> {
-    this.#closed = unavailable(this.#deps, 'is shutting down')
+    const closed = this.#refuseStreams()
     if (this.#timer !== undefined) this.#deps.timers.cancel(this.#timer)
-    for (const { subscription } of this.#active) subscription.stop(this.#closed)
+    for (const { subscription } of this.#active) subscription.stop(closed)
     await Promise.allSettled([...this.#active].map(({ ended }) => ended))
     for (const peer of this.#peers.values()) peer.close()
+  }
+
+  #refuseStreams(): Fault {
+    return (this.#closed ??= unavailable(this.#deps, 'is shutting down'))
   }
 
   /**
@@ -187,18 +224,18 @@ export class Subscriptions {
     const partitionCounts = new Map(
       options.allTopics.map((name) => [name, topicByName(image, name)!.partitions.length])
     )
-    const context = {
-      cluster,
-      partitionCounts,
-      maxBufferedBytes: this.#prefetchBytes(),
-      clientId: SUBSCRIBER_CLIENT_ID_PREFIX + host
-    }
-    const subscription = new Subscription(deps, subscriber, options, startConsumer(options, context))
+    const context = { cluster, partitionCounts, maxBufferedBytes: this.#prefetchBytes() }
+    const source = startConsumer(options, context)
+    const subscription = new Subscription(deps, subscriber, options, source)
     const topics = options.allTopics.map((topic) => ({ topic, topicId: image.topicIdByName.get(topic)! }))
     const active: ActiveSubscription = {
       subscription,
       boundary,
       recheck: () => this.#authorize(principal, options) ?? checkAllExist(deps.image(), topics),
+      followCoordinator: () => {
+        const address = options.group && this.#coordinatorAddress(options.group)
+        if (address) source.member!.follow(address)
+      },
       ended: subscription
         .run()
         .then((failure) => (failure === undefined ? stream.end() : stream.destroy(failure)))
@@ -222,12 +259,28 @@ export class Subscriptions {
   #scheduleTick(): void {
     this.#timer ??= this.#deps.timers.after(TICK_MS, () => {
       this.#timer = undefined
-      const disconnected = checkConnected(this.#deps)
-      for (const { boundary, subscription } of this.#active) {
+      const disconnected = this.#checkLastingDisconnection()
+      for (const { boundary, followCoordinator, subscription } of this.#active) {
+        boundary.run(followCoordinator)
         boundary.run(() => (disconnected === undefined ? subscription.tick() : subscription.stop(disconnected)))
       }
       if (this.#active.size > 0) this.#scheduleTick()
+      else this.#disconnectedSinceMs = undefined
     })
+  }
+
+  /** Returns undefined if there is no coordinator, or this broker's metadata may be stale. */
+  #coordinatorAddress(group: string): string | undefined {
+    if (this.#deps.readiness().state === 'disconnected') return undefined
+    const image = this.#deps.image()
+    return image.brokers.get(coordinatorPartition(image, OFFSETS_TOPIC, group)?.leader ?? -1)?.address
+  }
+
+  #checkLastingDisconnection(): Fault | undefined {
+    const disconnected = checkConnected(this.#deps)
+    const nowMs = this.#deps.clock.monotonicMs()
+    this.#disconnectedSinceMs = disconnected && (this.#disconnectedSinceMs ?? nowMs)
+    return nowMs - (this.#disconnectedSinceMs ?? nowMs) >= DISCONNECTED_MS_MAX ? disconnected : undefined
   }
 }
 

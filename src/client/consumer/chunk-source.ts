@@ -22,15 +22,35 @@ export interface ChunkSource {
   readonly member?: ChunkMember
 }
 
+export interface ChunkMemberEvents {
+  /** Called before the first chunk of these partitions. */
+  assigned(partitions: readonly FetchedPartition[]): void
+  /** The partitions are revoked once the result resolves. By then, no record may be unacknowledged. */
+  revoking(partitions: readonly FetchedPartition[]): Promise<void>
+  /** Called when the member is out of the group, so that other members may already own its partitions. */
+  lost(): void
+}
+
 export interface ChunkMember {
+  /** Call it once, right after the consumer is created. */
+  watch(events: ChunkMemberEvents): void
+  id(): string
+  /** Returns the time since the coordinator last responded. */
+  silenceMs(): number
+  /** Rejoins at `address`, unless the member is connected to it. */
+  follow(address: string): void
   /** Keeps the records from the partition's position to `endOffset` from being committed. Call it before `advance`. */
   deliver(partition: FetchedPartition, endOffset: number): void
   /** Marks the delivered records before `offset` as processed. */
   acknowledge(partition: FetchedPartition, offset: number): void
   /** Commits the processed records. */
   commit(): Promise<void>
-  /** True while a rebalance waits for acknowledgments. */
-  isRevoking(): boolean
+  /** Delivers the unacknowledged records again. */
+  rewind(): void
+  /** Removes another member from the group, in the background. */
+  release(memberId: string): void
+  /** Commits, and disconnects without leaving the group. See `HELD_CLIENT_ID_PREFIX`. */
+  hold(clientId: string, timeoutMs: number): Promise<void>
   /** Leaves the group. Rejects if `onRevoked` or the consumer has failed. */
   leave(): Promise<void>
 }

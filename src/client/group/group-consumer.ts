@@ -17,12 +17,13 @@ import {
   type TakeLimits
 } from '../consumer/consumer-settings.ts'
 import { CoordinatorTimeout } from './coordinator-timeout.ts'
-import type { ChunkSource } from '../consumer/chunk-source.ts'
+import type { ChunkMember, ChunkMemberEvents, ChunkSource } from '../consumer/chunk-source.ts'
 import { FetchedPartition } from '../consumer/fetched-partition.ts'
 import { recordDecoder, type DecodeRecord, type FetchedRecord } from '../consumer/fetched-record.ts'
 import { LazyBatch } from '../consumer/lazy-batch.ts'
 import { GroupMembership } from './group-membership.ts'
 import { GroupOffsets } from './group-offsets.ts'
+import { releaseMember } from './member-release.ts'
 import { PrecommittedRecords } from './precommitted-records.ts'
 import { RecordReader } from '../consumer/record-reader.ts'
 import { StartLookup, type ResolvedStart, type StartRequest } from '../consumer/start-lookup.ts'
@@ -71,6 +72,7 @@ export class WeirGroupConsumer implements GroupConsumer {
   #leaving: Promise<void> | undefined
   #isClosed = false
   #startOf: (partition: TopicPartition) => Position = () => this.#settings.from
+  #chunkEvents: ChunkMemberEvents | undefined
 
   constructor(cluster: ClusterClient, options: GroupConsumerOptions) {
     this.#decode = recordDecoder(options)
@@ -95,6 +97,7 @@ export class WeirGroupConsumer implements GroupConsumer {
       coordinator: new CoordinatorTimeout(lifetime, this.#settings, cluster.timeoutMs, failed),
       owned: () => [...this.#reader.partitions, ...this.#lookup.pending],
       rebalance: (revoked, assigned) => this.#rebalance(revoked, assigned),
+      lost: () => this.#chunkEvents?.lost(),
       failed
     })
     this.#offsets = new GroupOffsets(cluster, join.group, this.#reader, this.#membership)
@@ -136,20 +139,32 @@ export class WeirGroupConsumer implements GroupConsumer {
       peek: () => {
         const chunk = source.peek()
         if (!this.#isCatchingUp && this.#membership.heartbeats.hasStalled) void this.#catchUp()
-        return this.#isCatchingUp || (this.#revocation ?? this.#handover) !== undefined ? undefined : chunk
+        return this.#isCatchingUp || this.#handover !== undefined ? undefined : chunk
       },
-      member: {
-        deliver: (partition, endOffset) => this.#offsets.markRangeDelivered(partition, partition.position, endOffset),
-        acknowledge: (partition, offset) => {
-          this.#offsets.markProcessedBefore(partition, offset)
-          this.#checkIdle()
-        },
-        commit: () => this.#offsets.commit(),
-        isRevoking: () => this.#revocation !== undefined,
-        leave: async () => {
-          await this.close()
-          if (this.#reader.failure !== undefined) throw this.#reader.failure
-        }
+      member: this.#chunkMember()
+    }
+  }
+
+  #chunkMember(): ChunkMember {
+    return {
+      watch: (events) => {
+        this.#chunkEvents = events
+      },
+      id: () => this.#membership.memberId,
+      silenceMs: () => this.#membership.heartbeats.silenceMs,
+      follow: (address) => this.#membership.follow(address),
+      deliver: (partition, endOffset) => this.#offsets.markRangeDelivered(partition, partition.position, endOffset),
+      acknowledge: (partition, offset) => this.#offsets.markProcessedBefore(partition, offset),
+      commit: () => this.#offsets.commit(),
+      rewind: () => this.#offsets.rewindUnprocessed(),
+      release: (memberId) => releaseMember(this.#cluster, this.#reader.lifetime, this.#settings.join, memberId),
+      hold: async (clientId, rebalanceTimeoutMs) => {
+        await this.#offsets.commit()
+        await this.#membership.detach({ clientId, rebalanceTimeoutMs })
+      },
+      leave: async () => {
+        await this.close()
+        if (this.#reader.failure !== undefined) throw this.#reader.failure
       }
     }
   }
@@ -262,6 +277,10 @@ export class WeirGroupConsumer implements GroupConsumer {
    * Revokes the partitions once the application is idle. Until then, polls still return records from these partitions.
    */
   #revokeWhenIdle(partitions: readonly FetchedPartition[]): Promise<void> {
+    const events = this.#chunkEvents
+    // The reader of chunks knows itself when it is idle.
+    if (events !== undefined)
+      return this.#runHandover(() => events.revoking(partitions).then(() => this.#revoke(partitions)))
     return new Promise((resolve) => {
       const revocation = {
         isOverdue: false,
@@ -321,13 +340,16 @@ export class WeirGroupConsumer implements GroupConsumer {
   async #assign(starts: readonly ResolvedStart<PendingGroupPartition>[]): Promise<void> {
     if (this.#leaving !== undefined) return
     const added = starts.filter(({ request }) => this.#lookup.remove(request))
-    for (const { end, request, start, topicId } of added) {
+    const partitions = added.map(({ end, request, start, topicId }) => {
       const partition = new FetchedPartition({ ...request, topicId }, start, end, 'nearest')
       this.#offsets.track(partition, request.memberId, request.offset)
       this.#reader.assign(partition)
       if (request.from === 'end' && start > 0) this.#reader.report(partition, { movedFrom: -1 })
-    }
-    if (added.length > 0) await this.#settings.onAssigned?.(added.map(({ request }) => toTopicPartition(request)))
+      return partition
+    })
+    if (partitions.length === 0) return
+    this.#chunkEvents?.assigned(partitions)
+    await this.#settings.onAssigned?.(partitions.map(toTopicPartition))
   }
 
   // ---- offsets ----------------------------------------------------------------------------------------------

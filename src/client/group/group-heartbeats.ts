@@ -19,19 +19,25 @@ export class GroupHeartbeats {
   readonly #send: (number: number) => void
   #number = 0
   #sentMs: number
+  #acknowledgedMs: number
   #hadGap = false
   #awaited: { readonly number: number; readonly acknowledged: Deferred<void> } | undefined
 
   constructor(lifetime: Lifetime, send: (number: number) => void) {
     this.#lifetime = lifetime
     this.#send = send
-    this.#sentMs = lifetime.clock.monotonicMs()
+    this.#sentMs = this.#acknowledgedMs = lifetime.clock.monotonicMs()
     every(this.#lifetime, INTERVAL_MS, () => this.#sendHeartbeat())
   }
 
   /** True if a stall has occurred since the last `catchUp`. */
   get hasStalled(): boolean {
     return this.#hadGap || this.#lifetime.clock.monotonicMs() - this.#sentMs > STALL_MS
+  }
+
+  /** The time since the coordinator last responded. */
+  get silenceMs(): number {
+    return this.#lifetime.clock.monotonicMs() - this.#acknowledgedMs
   }
 
   /** Sends a heartbeat immediately. Resolves when the coordinator has acknowledged it, or after a timeout. */
@@ -52,6 +58,7 @@ export class GroupHeartbeats {
    * accepts a stream.
    */
   acknowledge(number = Infinity): void {
+    this.#acknowledgedMs = this.#lifetime.clock.monotonicMs()
     if (this.#awaited === undefined || number < this.#awaited.number) return
     this.#awaited.acknowledged.resolve()
     this.#awaited = undefined

@@ -59,6 +59,8 @@ export interface GroupMembershipEvents {
   owned(): readonly GroupPartition[]
   /** Releases the `revoked` partitions, then takes ownership of the partitions that `assigned` returns. */
   rebalance(revoked: readonly GroupPartition[], assigned: () => readonly AssignedPartition[]): Promise<void>
+  /** Called as soon as the member is known to be out of the group. `rebalance` then revokes its partitions. */
+  lost(): void
   /** Called after a fatal error, such as a non-retriable rejection by the coordinator. */
   failed(error: unknown): void
 }
@@ -67,7 +69,6 @@ export class GroupMembership {
   readonly heartbeats: GroupHeartbeats
   readonly #cluster: ClusterClient
   readonly #lifetime: Lifetime
-  readonly #join: Omit<JoinGroup, 'memberId' | 'partitions'>
   readonly #events: GroupMembershipEvents
   readonly #steps = new SerialQueue()
   /**
@@ -76,8 +77,13 @@ export class GroupMembership {
    */
   readonly #commits = new SerialQueue()
   readonly #left = deferred<void>()
+  #join: Omit<JoinGroup, 'memberId' | 'partitions'>
   #memberId: string
   #stream: JoinStream | undefined
+  /** The broker to which the latest stream was opened. */
+  #address = ''
+  /** Earlier streams stay open until a new one is accepted, because a member without a connection is soon removed. */
+  readonly #replaced = new Set<JoinStream>()
   /** The coordinator's address, or an empty string until a coordinator has accepted this member. */
   #coordinator = ''
   /** Resolved when a coordinator accepts this member, and replaced when the coordinator is lost. */
@@ -94,20 +100,21 @@ export class GroupMembership {
     cluster: ClusterClient,
     lifetime: Lifetime,
     join: Omit<JoinGroup, 'memberId' | 'partitions'>,
-    events: GroupMembershipEvents
+    events: GroupMembershipEvents,
+    memberId = cluster.ports.random.id()
   ) {
     this.#cluster = cluster
     this.#lifetime = lifetime
     this.#join = join
     this.#events = events
-    this.#memberId = cluster.ports.random.id()
-    this.#ownerMemberId = this.#memberId
+    this.#memberId = memberId
+    this.#ownerMemberId = memberId
     this.heartbeats = new GroupHeartbeats(lifetime, (heartbeat) => {
       if (this.#acceptsHeartbeats) this.#stream?.send({ heartbeat })
       else if (this.#coordinator !== '') this.heartbeats.acknowledge()
     })
     lifetime.onEnd(() => {
-      this.#stream?.end()
+      for (const stream of [...this.#replaced, this.#stream]) stream?.end()
     })
     this.#connect(cluster.healthiestBroker ?? '')
   }
@@ -141,15 +148,39 @@ export class GroupMembership {
     await this.#left.promise
   }
 
+  /** Rejoins with other values. Once the coordinator has stored them, drops the stream without leaving the group. */
+  async detach(changes: Pick<JoinGroup, 'clientId' | 'rebalanceTimeoutMs'>): Promise<void> {
+    this.#join = { ...this.#join, ...changes }
+    this.#replaceStream(this.#address)
+    await this.#lifetime.within(this.#accepted.promise)
+    this.#leaving = true
+    this.#stream?.destroy('the member has detached')
+  }
+
+  /** Moves to the coordinator that the metadata names. An isolated or frozen coordinator cannot redirect its members. */
+  follow(address: string): void {
+    if (address !== this.#address && !this.#leaving) this.#replaceStream(address)
+  }
+
   // ---- stream -----------------------------------------------------------------------------------------------
+
+  #replaceStream(address: string): void {
+    // Without a stream, the next attempt is already scheduled.
+    if (this.#stream === undefined) return
+    this.#replaced.add(this.#stream)
+    this.#onCoordinatorLost(`the member is rejoining at ${address}`)
+    this.#connect(address)
+  }
 
   #connect(address: string): void {
     if (this.#leaving || this.#lifetime.endError !== undefined) return
     if (address === '') return this.#scheduleConnect()
     const stream = this.#cluster.peer(address).open(methods.groups.join)
     this.#stream = stream
+    this.#address = address
     const cancelTimeout = this.#lifetime.after(JOIN_TIMEOUT_MS, () => {
-      if (stream === this.#stream) stream.destroy(`no response within ${JOIN_TIMEOUT_MS} ms`)
+      if (stream === this.#stream || this.#replaced.has(stream))
+        stream.destroy(`no response within ${JOIN_TIMEOUT_MS} ms`)
     })
     stream.handle({
       message: (response) => {
@@ -161,6 +192,7 @@ export class GroupMembership {
       },
       close: (error) => {
         cancelTimeout()
+        this.#replaced.delete(stream)
         if (stream !== this.#stream) return
         // The coordinator may still be alive, so reconnect to it directly. Looking it up through another broker could
         // take longer than the coordinator's grace period for reconnecting.
@@ -201,14 +233,16 @@ export class GroupMembership {
   #onResponse(stream: JoinStream, address: string, response: JoinResponse): void {
     const error = errorOf(response.status)
     if (error !== undefined) return this.#onJoinError(stream, error)
-    const { assigned, heartbeat, number, revoked } = response
+    const { assigned, heartbeat, lost, number, revoked } = response
     if (number === 0) return this.heartbeats.acknowledge(heartbeat)
     if (this.#coordinator === '') this.heartbeats.acknowledge()
     this.#acceptsHeartbeats = heartbeat !== undefined
     this.#failures = 0
     this.#coordinator = address
+    for (const replaced of this.#replaced) replaced.destroy('the member has rejoined')
     this.#accepted.resolve()
     this.#events.coordinator.found()
+    if (lost === true) this.#events.lost()
     this.runStep(async () => {
       // Skip responses from a lost stream. The coordinator resends the assignment on the new stream.
       if (stream !== this.#stream) return
@@ -234,6 +268,7 @@ export class GroupMembership {
     if (MEMBERSHIP_LOST_ERRORS.has(error.code)) {
       const memberId = this.#cluster.ports.random.id()
       this.#memberId = memberId
+      this.#events.lost()
       this.runStep(async () => {
         await this.#events.rebalance(this.#events.owned(), () => [])
         this.#ownerMemberId = memberId

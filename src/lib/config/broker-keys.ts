@@ -480,8 +480,8 @@ export const BROKER_KEYS = {
     default: 5_000,
     dynamic: true,
     doc:
-      'The maximum time a broker waits for partition leadership to move to other brokers during a graceful ' +
-      'shutdown (SIGTERM)'
+      'The maximum time a broker waits for partition leadership to move to other brokers, and for its gRPC ' +
+      'subscribers to hand over their partitions, during a graceful shutdown (SIGTERM)'
   },
   ...CONSOLE_KEYS,
   ...SCHEMA_KEYS,

@@ -141,6 +141,31 @@ describe('Records.Subscribe', () => {
     expect(await committed(topic)).to.equal(10)
   })
 
+  it('commits a part of a response, and rejects a position or a discard that contradicts the responses', async () => {
+    const topic = await filledTopic(10)
+    const open = { topics: [topic], group: topic, maxRecords: 4 }
+    for (const [request, status, offset] of [
+      [{ ack: 1, ackOffset: 6 }, /^OK/, 6],
+      [{ ackOffset: 11 }, /^INVALID_ARGUMENT: invalid ack_offset 11: response 1 has next_offset 10/, 6],
+      [{ discard: 1 }, /^INVALID_ARGUMENT: invalid discard 1/, 6],
+      [{ ackOffset: 2 }, /^OK/, 6]
+    ] as const) {
+      const stream = through(1).subscribe(open)
+      await until(() => (stream.values.includes('9') ? undefined : 'records are missing'))
+      stream.call.end(request)
+      expect(await stream.ended).to.match(status)
+      expect(await committed(topic)).to.equal(offset)
+    }
+  })
+
+  it('names a member by its client id, and ignores a previous member that no longer exists', async () => {
+    const topic = await filledTopic(1)
+    const open = { topics: [topic], group: topic, clientId: 'billing-7', previousMemberId: 'gone' }
+    await through(1).subscribe(open).ackAll().received(1)
+    const { members } = await fixture.weir.admin.describeGroup(topic)
+    expect(members.map(({ clientId }) => clientId)).to.deep.equal(['weir~subscribe-billing-7'])
+  })
+
   it('hands a partition over only after its acks, without redelivery', async () => {
     const topic = await filledTopic(200, 2)
     const open = { topics: [topic], group: topic, maxRecords: 1 }
@@ -258,6 +283,8 @@ describe('Records.Subscribe', () => {
       { topics, maxRecords: 10_001 },
       { topics, ackTimeoutMs: 1 },
       { topics, fromTimeMs: -1 },
+      { topics, clientId: 'x'.repeat(256) },
+      { topics, previousMemberId: 'x'.repeat(256) },
       { topics, fromTimeMs: Date.now() * 1_000 },
       { topics, group: 'g', offsets: [start] },
       { offsets: [start, start] },
@@ -265,7 +292,7 @@ describe('Records.Subscribe', () => {
     ]) {
       expect(await through(1).subscribe(open).ended, JSON.stringify(open)).to.match(/^INVALID_ARGUMENT/)
     }
-    for (const second of [{ ack: 1 }, { ack: -1 }, { open: { topics } }]) {
+    for (const second of [{ ack: 1 }, { ack: -1 }, { discard: 1 }, { open: { topics } }]) {
       const stream = through(1).subscribe({ topics, group: topic })
       stream.call.write(second)
       expect(await stream.ended).to.match(/^INVALID_ARGUMENT/)

@@ -18,9 +18,9 @@ export const RECORDS_MUTANTS: readonly Mutant[] = [
     { file: 'broker/records/publish/stored-duplicate.ts', find: 'containsRecords(batch, stored)', replace: 'true' }
   ),
   mutant(761, 'a subscription commits responses that are not acknowledged', 'N6, W4', {
-    file: SUBSCRIPTION,
-    find: 'this.#window.acknowledge(number)',
-    replace: 'this.#window.acknowledge(this.#number)'
+    file: 'broker/records/subscribe/subscriber-member.ts',
+    find: 'this.window.acknowledge(ack)',
+    replace: 'this.window.acknowledge(this.#deliveredNumber)'
   }),
   mutant(762, 'a subscription passes over deleted records without a notice', 'N5', {
     file: SUBSCRIPTION,
