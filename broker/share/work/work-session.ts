@@ -48,6 +48,8 @@ const RESPONSE_BYTES_DEFAULT = 4 * 1024 * 1024
 const SILENCE_MS = 3 * HEARTBEAT_MS
 /** A frozen worker is removed from its group after this long, or after the lock duration if that is longer. */
 const SESSION_TIMEOUT_MS = 45_000
+/** After this long without a response, the next tick sends an empty one. Proxies do not count pings as activity. */
+const IDLE_MS = 4 * HEARTBEAT_MS
 /** A topic must be missing for this many ticks before a warning, because this broker's metadata may be behind. */
 const MISSING_TOPIC_TICKS = 2
 /** A stream that closes after this much silence may have been closed by the transport's keepalive. */
@@ -91,6 +93,7 @@ export class WorkSession implements LinkOwner {
   /** True if a job has been delivered since the last tick. */
   #hasDelivered = false
   #heardMs: number
+  #sentMs = Infinity
   #throttledSinceMs: number | undefined
   #stopTicks = noop
   #quotaTimer: Timer | undefined
@@ -287,6 +290,7 @@ export class WorkSession implements LinkOwner {
 
   #send(): void {
     for (const response of this.responses.take()) {
+      this.#sentMs = this.#deps.clock.monotonicMs()
       if (this.#stream.send(response)) continue
       // Stop reading requests and acquiring records while the client is not reading its responses.
       this.#isFull = true
@@ -338,6 +342,7 @@ export class WorkSession implements LinkOwner {
     const stranded = this.jobs.tick()
     for (const link of [...this.#links.values()]) link.tick()
     this.#warnOfMissingTopics()
+    if (!this.#isFull && this.#deps.clock.monotonicMs() - this.#sentMs >= IDLE_MS) this.responses.heartbeat()
     const error = this.#checkSilence() ?? this.#checkBroker() ?? this.#checkStranded(stranded)
     this.#hasDelivered = false
     if (error === undefined) this.changed()
