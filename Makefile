@@ -39,7 +39,10 @@ PROTO_MESSAGES = { echo "import type { Message } from '../message.ts'"; \
 PROTO_FLAT = for source in $(PROTO_SOURCES); do \
 	{ printf '// Generated from %s for builds that use flat import paths. Do not edit.\n\n' "$${source\#src/proto/}"; \
 	sed -E '/^option (go|java)_/d; s|^import "weir/v1/(internal/)?|import "|' "$$source" | cat -s; \
-	} > $(1)/$$(basename "$$source"); done
+	} > $(1)/$$(basename "$$source"); done; \
+	cp -R src/proto/go-plugins $(1)
+# The files in proto/ that are written by hand, or by `buf generate`.
+PROTO_NOT_COPIED := README.md buf.gen.yaml weirv1 go.mod go.sum
 
 # The additional Node versions to test on. Their binaries are installed as npm packages.
 NODES := 24.22.3 26.12.1
@@ -59,7 +62,7 @@ DRILLS := kill-leader kill-follower kill-controller kill-leader-and-controller p
 TRIALS ?= 3
 WEIR := node dist/src/cli/main.js
 
-.PHONY: build test test-slow test-sample release-check e2e lint verify fix proto proto-check proto-breaking demo bench bench-kafka bench-mirror profile cluster fuzz clean test-nodes drill-smoke interop \
+.PHONY: build test test-slow test-sample release-check e2e lint verify fix proto proto-check proto-breaking proto-builds demo bench bench-kafka bench-mirror profile cluster fuzz clean test-nodes drill-smoke interop \
 	interop-mirrors bad-network pack pack-test pack-test-all kafka-messages kafka-responses differential sim sim-shrink sim-raft sim-traffic mutants compat-sample docs \
 	drill-upgrade drill-disk-fault test-buckets test-console test-deploy test-kubernetes test-memory help coverage soak bench-tiering bench-schemas bench-grpc bench-clients schema-verdicts schema-contracts
 
@@ -140,9 +143,9 @@ fix: node_modules/.package-lock.json
 	node_modules/.bin/oxlint --fix $(SOURCE_DIRS) deploy/helm
 	node_modules/.bin/biome format --write
 
-# Generates the TypeScript types and the flat copies (proto/*.proto) from src/proto/weir.
+# Generates the TypeScript types and the flat copies (proto/*.proto and proto/go-plugins) from src/proto.
 proto: node_modules/.package-lock.json
-	rm -rf $(GENERATED) proto/*.proto
+	rm -rf $(GENERATED) proto/*.proto proto/go-plugins
 	@$(call PROTO_FLAT,proto)
 	$(PROTO_GEN) --outDir=$(GENERATED)
 	$(call PROTO_MESSAGES,$(GENERATED))
@@ -151,8 +154,8 @@ proto: node_modules/.package-lock.json
 proto-check: node_modules/.package-lock.json
 	@rm -rf .cache/generated .cache/flat-protos && mkdir -p .cache/flat-protos
 	@$(call PROTO_FLAT,.cache/flat-protos)
-	@diff proto .cache/flat-protos \
-		|| { echo 'the flat copies do not match src/proto/weir: edit only src/proto/weir, and run `make proto`'; exit 1; }
+	@diff $(PROTO_NOT_COPIED:%=-x %) -x go-plugins proto .cache/flat-protos && diff proto/go-plugins .cache/flat-protos/go-plugins \
+		|| { echo 'the flat copies do not match src/proto: edit only src/proto, and run `make proto`'; exit 1; }
 	@$(PROTO_GEN) --outDir=.cache/generated
 	@$(call PROTO_MESSAGES,.cache/generated)
 	@diff -r $(GENERATED) .cache/generated \
@@ -164,6 +167,10 @@ $(BUF):
 # Checks with `buf breaking` that proto/ is compatible with every release.
 proto-breaking: proto-check $(BUF)
 	@.ci/proto-breaking $(BUF)
+
+# Generates and compiles stubs in proto/ and src/proto with buf, Go and protoc. A test is skipped if it lacks a tool.
+proto-builds: build $(BUF)
+	@PATH="$(abspath $(dir $(BUF))):$$PATH" $(MOCHA) dist/test/system/examples/proto-directories.test.js
 
 # Streams data through a six-node cluster, kills a leader, and verifies that nothing was lost.
 demo: build

@@ -54,6 +54,8 @@ export const GENERATED_SECTIONS: Readonly<Record<string, () => string>> = {
   'kafka-apis': kafkaApis,
   'kafka-migration-differences': () => differences('migration'),
   'kafka-differences': () => differences(undefined),
+  'records-methods': () => methods('records.proto', 'Records'),
+  'schemas-methods': () => methods('schemas.proto', 'Schemas'),
   'data-methods': () => methods('data.proto', 'Data'),
   'groups-methods': () => methods('groups.proto', 'Groups'),
   'queues-methods': () => methods('queues.proto', 'Queues'),

@@ -1,7 +1,7 @@
 // Checks the manual against the code: generated sections, links, and the commands and settings in examples.
 
 import { expect } from 'chai'
-import { existsSync } from 'node:fs'
+import { existsSync, readdirSync } from 'node:fs'
 import { parse } from 'yaml'
 
 import { BROKER_KEYS, CONTROLLER_KEYS, lookup } from '../../../src/lib/config/keys.ts'
@@ -50,6 +50,29 @@ describe('the manual', () => {
 
   it('has an up-to-date chart of the benchmark results (run `make docs`)', () => {
     expect(read(FIGURES_CHART_FILE)).to.equal(figuresChart())
+  })
+
+  it('lists every public gRPC service and method in the reference', () => {
+    const sections = read('docs/reference/grpc-api.md').split(/^## /m)
+    const files = readdirSync(repoPath('src/proto/weir/v1')).filter((name) => name.endsWith('.proto'))
+    const services = files.flatMap((name) => [
+      ...read(`src/proto/weir/v1/${name}`).matchAll(/^service (\w+) \{.*?^\}/gms)
+    ])
+    const missing = services.flatMap(([definition, service]) => {
+      const section = sections.find((text) => text.startsWith(`${service}\n`))
+      if (section === undefined) return [service]
+      const methods = [...definition.matchAll(/^ +rpc (\w+)/gm)].map(([, method]) => method)
+      return methods.filter((method) => !section.includes(`| \`${method}\``)).map((method) => `${service}.${method}`)
+    })
+    expect(services).to.not.have.length(0)
+    expect(missing).to.deep.equal([])
+  })
+
+  it('links to no test file in the gRPC pages, because the package has none', () => {
+    const links = ['docs/grpc.md', 'docs/reference/grpc-api.md', 'docs/reference/records-api.md']
+      .map(read)
+      .flatMap(localLinks)
+    expect(links.filter((target) => /(^|\/)test\//.test(target))).to.deep.equal([])
   })
 
   it('lists every page in its index', () => {
