@@ -56,7 +56,11 @@ export function publishDrillText(report: PublishDrillReport): string {
     ['drill', report.drill],
     ['trials', String(report.trials)],
     ['seed', String(report.seed)],
+    ['proxies', report.proxies.join(', ')],
+    ['round trip of the delayed link', `${report.roundTripMs} ms`],
     ['brokers killed', String(report.kills)],
+    ['planned restarts', String(report.plannedRestarts)],
+    ['rebalances', String(report.rebalances)],
     ['acknowledged', String(report.acked)],
     ...PUBLISH_VIOLATIONS.map(([key, text]) => [text, String(report[key])] as const),
     ['redelivered to the group', String(report.redeliveredToGroup)],
@@ -66,6 +70,8 @@ export function publishDrillText(report: PublishDrillReport): string {
     ['calls that it did not complete', incomplete.join(', ') || '0'],
     ['unavailable', formatSpread(report.unavailableMs)],
     ['time until the subscribers caught up', formatSpread(report.catchUpMs)],
+    ['time until a new member had its partitions', formatSpread(report.joinMs)],
+    ...report.notCovered.map((what) => ['not covered', what] as const),
     ['verdict', report.verdict]
   ])
 }

@@ -57,7 +57,7 @@ export interface DrillScript {
   readonly mirrors?: true
   /** Destroys the cluster, and measures the time to restore it from its bucket. */
   readonly restores?: true
-  /** Calls the Records service through nginx, and measures how long publishing stalls after each kill. */
+  /** Calls the Records service through load balancers, and measures how long publishing stalls after each kill. */
   readonly usesProxy?: true
   /** The number of additional brokers that each trial adds to the cluster and then decommissions. */
   readonly spareBrokers?: number
@@ -207,7 +207,7 @@ export const DRILLS: readonly DrillScript[] = [
   },
   {
     name: 'publish',
-    about: 'publish and subscribe through nginx, and kill -9 an entry broker, a leader and the coordinator',
+    about: 'publish and subscribe through nginx and HAProxy, with kill -9, graceful restarts and a slow member',
     limitMs: 5_000,
     usesProxy: true,
     faults: () => []

@@ -1,9 +1,10 @@
 // Runs the HAProxy on the PATH as a round-robin gRPC load balancer, with HTTP/2 on both sides, for the `publish` drill.
 
+import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 
 import { writeOutputFile } from '../../lib/os/output-file.ts'
-import { diagnoseMissingProgram, UPSTREAM_HEADER, withProxyProcess, type ProxyProgram } from './proxy-process.ts'
+import { UPSTREAM_HEADER, withProxyProcess, type ProxyProgram } from './proxy-process.ts'
 
 /** The client and server timeout in Debian's configuration file. */
 const IDLE_TIMEOUT_MS = 50_000
@@ -11,8 +12,10 @@ const ERROR_FILE = 'unavailable.http'
 /** Replaces the HTML error pages, after whose headers grpc-js no longer retries a call. */
 const UNAVAILABLE = 'HTTP/1.1 200 OK\r\ncontent-type: application/grpc\r\ngrpc-status: 14\r\ncontent-length: 0\r\n\r\n'
 
+/** True if the PATH has a working HAProxy 2.6 or later. An older one may reject the configuration. */
 export function isHaproxyInstalled(): boolean {
-  return diagnoseMissingProgram('haproxy') === undefined
+  const { status, stdout } = spawnSync('haproxy', ['-v'], { encoding: 'utf8', timeout: 10_000 })
+  return status === 0 && /version (?![01]\.|2\.[0-5]\b)\d/.test(stdout)
 }
 
 /**

@@ -1,13 +1,15 @@
 // Runs the nginx on the PATH as a round-robin gRPC load balancer, for the `publish` drill.
 
+import { spawnSync } from 'node:child_process'
+
 import { UsageError } from '../parse.ts'
-import { diagnoseMissingProgram, UPSTREAM_HEADER, withProxyProcess, type ProxyProgram } from './proxy-process.ts'
+import { UPSTREAM_HEADER, withProxyProcess, type ProxyProgram } from './proxy-process.ts'
 
 export function checkNginxIsInstalled(): void {
-  const problem = diagnoseMissingProgram('nginx')
-  if (problem === undefined) return
+  const { error } = spawnSync('nginx', ['-v'], { timeout: 10_000 })
+  if (error === undefined) return
   throw new UsageError(
-    `the publish drill needs nginx on the PATH (${problem})`,
+    `the publish drill needs nginx on the PATH (${error.message})`,
     'install nginx 1.20 or later; Debian and Ubuntu put it in /usr/sbin'
   )
 }

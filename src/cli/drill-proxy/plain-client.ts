@@ -6,7 +6,13 @@ import { loadSync } from '@grpc/proto-loader'
 
 import { noop } from '../../lib/base/async.ts'
 import { RECOVERY_MAX_MS } from '../../drill/polling.ts'
-import type { CallStatus, PublishSuccess, RecordsClient } from '../../drill/publish/records-client.ts'
+import type {
+  CallStatus,
+  PublishSuccess,
+  RecordsClient,
+  StreamResponse,
+  SubscribeStream
+} from '../../drill/publish/records-client.ts'
 import type { PublishResponse, SubscribeResponse } from '../../lib/rpc/messages.ts'
 import { PROTO_DIRECTORY } from '../../lib/rpc/proto-files.ts'
 import { UPSTREAM_HEADER } from './proxy-process.ts'
@@ -83,8 +89,8 @@ export class PlainClient implements RecordsClient {
     })
   }
 
-  subscribe(...[open, events]: Parameters<RecordsClient['subscribe']>): Promise<CallStatus> {
-    if (this.#isClosed) return Promise.resolve(CLOSED)
+  subscribe(...[open, events]: Parameters<RecordsClient['subscribe']>): SubscribeStream {
+    if (this.#isClosed) return { ended: Promise.resolve(CLOSED), send: noop, closeRequests: noop, cancel: noop }
     const { path, requestSerialize, responseDeserialize } = this.#service.Subscribe
     const stream = this.#client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize)
     this.#calls.add(stream)
@@ -92,28 +98,54 @@ export class PlainClient implements RecordsClient {
       const broker = this.#brokers.find(({ grpc }) => metadata.get(UPSTREAM_HEADER).join().endsWith(grpc))
       if (broker !== undefined) events.onOpen(broker.id)
     })
-    stream.on('data', ({ nextOffset, number, partition, records, topic, topicId }: SubscribeResponse) => {
-      if (topic === '') return
-      events.onRecords(
-        records.map(({ key, offset, value }) => ({ key: String(key), value: String(value), partition, offset })),
-        { topic, topicId, partition, offset: nextOffset }
-      )
-      if (open.group !== '') stream.write({ ack: number })
-    })
+    stream.on('data', (response: SubscribeResponse) => events.onResponse(responseOf(response)))
     stream.write({ open })
-    if (open.group === '') stream.end()
-    return new Promise((resolve) => {
-      stream.on('error', noop).on('status', (end: StatusObject) => {
-        this.#calls.delete(stream)
-        resolve(statusOf(end))
-      })
-    })
+    const isWritable = () => this.#calls.has(stream) && !stream.writableEnded
+    return {
+      ended: new Promise((resolve) => {
+        stream.on('error', noop).on('status', (end: StatusObject) => {
+          this.#calls.delete(stream)
+          resolve(this.#isClosed ? CLOSED : statusOf(end))
+        })
+      }),
+      send: (position) => {
+        if (isWritable()) stream.write(position)
+      },
+      closeRequests: () => {
+        if (isWritable()) stream.end()
+      },
+      cancel: () => stream.cancel()
+    }
   }
 
   close(): void {
     this.#isClosed = true
     for (const call of this.#calls) call.cancel()
     this.#client.close()
+  }
+}
+
+function responseOf({
+  assignment,
+  nextOffset,
+  number,
+  partition,
+  records,
+  topic,
+  topicId
+}: SubscribeResponse): StreamResponse {
+  if (assignment) {
+    const change = (['lost', 'revoked'] as const).find((list) => assignment[list].length > 0) ?? 'assigned'
+    return {
+      number,
+      records: [],
+      assignment: { memberId: assignment.memberId, change, partitionCount: assignment[change].length }
+    }
+  }
+  return {
+    number,
+    records: records.map(({ key, offset, value }) => ({ key: String(key), value: String(value), partition, offset })),
+    ...(topic !== '' && { next: { topic, topicId, partition, offset: nextOffset } })
   }
 }
 

@@ -1,6 +1,6 @@
 // Runs a third-party gRPC load balancer on loopback, for the `publish` drill.
 
-import { spawn, spawnSync } from 'node:child_process'
+import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
 
@@ -24,11 +24,6 @@ export interface ProxyProgram {
   readonly command: string
   configOf(address: string): string
   argumentsOf(configFile: string): readonly string[]
-}
-
-/** Returns why `command -v` cannot be started, or undefined if it can. */
-export function diagnoseMissingProgram(command: string): string | undefined {
-  return spawnSync(command, ['-v'], { timeout: 10_000 }).error?.message
 }
 
 /** Runs the proxy, with its configuration file in `dir`, until `use` has finished. */

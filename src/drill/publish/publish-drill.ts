@@ -1,17 +1,18 @@
-// The `publish` drill: publishes and subscribes through a load balancer. Each trial kills the entry broker of a
-// subscriber, a partition leader and the group's coordinator, one after the other.
+// The `publish` drill: publishes and subscribes through load balancers. Each trial kills the entry broker of a
+// subscriber, a partition leader and the group's coordinator, one after the other, and then runs planned handovers.
 
-import { sleep } from '../../lib/base/async.ts'
-import { WeirError } from '../../lib/base/error-code.ts'
+import { sleep, withTimeout } from '../../lib/base/async.ts'
+import { weirError, WeirError } from '../../lib/base/error-code.ts'
 import { seededRandom } from '../../lib/base/seeded-random.ts'
 import type { Weir } from '../../client/types.ts'
-import type { DrillCluster } from '../drill-runner.ts'
-import { until } from '../polling.ts'
+import type { DrillCluster, DrillNode } from '../drill-runner.ts'
+import { RECOVERY_MAX_MS, until } from '../polling.ts'
 import type { DrillScript } from '../scripts.ts'
+import { Handovers } from './handovers.ts'
 import { PARTITION_COUNT } from './java-partitions.ts'
 import { publishReport, type Outage, type PublishDrillReport } from './publish-report.ts'
 import { CALL_INTERVAL_MS, PUBLISHER_IDS, Publishers, type PublisherOptions } from './publishers.ts'
-import type { PlacedRecord } from './records-client.ts'
+import type { PlacedRecord, RecordsClient } from './records-client.ts'
 import { Subscriber } from './subscriber.ts'
 
 const TOPIC = 'drill'
@@ -29,7 +30,7 @@ export interface PublishDrillOptions extends PublisherOptions {
   onTrial(trial: number, unavailableMs: number): void
 }
 
-/** The caller must close `options.client` afterwards, which stops the subscribers. */
+/** The caller must close both clients afterwards, which stops the subscribers. */
 export async function runPublishTrials(options: PublishDrillOptions): Promise<PublishDrillReport> {
   await options.weir.admin.createTopic({
     name: TOPIC,
@@ -46,15 +47,21 @@ class PublishDrill {
   readonly #members: readonly Subscriber[]
   readonly #groupless: Subscriber
   readonly #subscribers: readonly Subscriber[]
+  readonly #handovers: Handovers
   readonly #outages: Outage[] = []
 
   constructor(options: PublishDrillOptions) {
-    const subscribe = (group: string) => new Subscriber(options.client, options.timers, TOPIC, group)
+    const subscribe = (client: RecordsClient, group: string) => new Subscriber(client, options.timers, TOPIC, group)
     this.#options = options
     this.#publishers = new Publishers(options, TOPIC)
-    this.#members = [subscribe(GROUP), subscribe(GROUP)]
-    this.#groupless = subscribe('')
+    this.#members = [subscribe(options.distantClient, GROUP), subscribe(options.client, GROUP)]
+    this.#groupless = subscribe(options.client, '')
     this.#subscribers = [this.#groupless, ...this.#members]
+    this.#handovers = new Handovers(options, TOPIC, {
+      until: (what, condition) => this.#until(what, condition),
+      restart: (brokerId) => this.#restartGracefully(brokerId),
+      untilPassed: (who, hasPassed) => this.#untilPassed(who, hasPassed)
+    })
   }
 
   async run(): Promise<PublishDrillReport> {
@@ -74,10 +81,16 @@ class PublishDrill {
       receivedByGroup: this.#members.flatMap(({ received }) => received),
       receivedWithoutGroup: this.#groupless.received,
       counts: this.#publishers.counts,
-      reopenedStreams: this.#subscribers.reduce((sum, { reopenedStreams }) => sum + reopenedStreams, 0),
+      reopenedStreams: this.#reopenedStreams,
+      handovers: this.#handovers.history,
+      distantProxy: this.#options.distantClient.proxy,
       outages: this.#outages,
       failure
     })
+  }
+
+  get #reopenedStreams(): number {
+    return this.#subscribers.reduce((sum, { reopenedStreams }) => sum + reopenedStreams, 0)
   }
 
   async #runTrials(): Promise<void> {
@@ -97,15 +110,17 @@ class PublishDrill {
         ),
         await this.#killAndRestart((await weir.admin.describeGroup(GROUP)).coordinator)
       ]
+      await this.#handovers.runTrial()
       this.#options.onTrial(trial, Math.max(...stallsMs))
     }
   }
 
   /** The broker stays down until all clients have recovered. Resolves with the time for which publishing stalled. */
   async #killAndRestart(brokerId: number): Promise<number> {
-    const [{ clock, cluster, timers, weir }, { gaps }] = [this.#options, this.#publishers]
+    const [{ clock, cluster, timers }, { counts, gaps }] = [this.#options, this.#publishers]
     const victim = cluster.brokers.find(({ id }) => id === brokerId)!
     const replica = cluster.brokers.find(({ id }) => id !== brokerId)!
+    const before = { retriedCalls: counts.retriedCalls, reopenedStreams: this.#reopenedStreams }
     gaps.watch(PUBLISHER_IDS, clock.monotonicMs())
     // A suspended replica delays the responses, so the kill interrupts calls whose records are already in a log.
     replica.kill('SIGSTOP')
@@ -120,14 +135,33 @@ class PublishDrill {
     await this.#untilDelivered()
     const nowMs = clock.monotonicMs()
     const unavailableMs = gaps.longestMs(nowMs)
-    this.#outages.push({ unavailableMs, catchUpMs: nowMs - killMs })
-    await victim.start()
-    await victim.ready()
+    this.#outages.push({
+      unavailableMs,
+      catchUpMs: nowMs - killMs,
+      hasRetriedCall: counts.retriedCalls > before.retriedCalls,
+      hasReopenedStream: this.#reopenedStreams > before.reopenedStreams
+    })
+    await this.#start(victim)
+    return unavailableMs
+  }
+
+  async #restartGracefully(brokerId: number): Promise<void> {
+    const { cluster, timers } = this.#options
+    const broker = cluster.brokers.find(({ id }) => id === brokerId)!
+    broker.kill('SIGTERM')
+    await withTimeout(timers, broker.exited, RECOVERY_MAX_MS, () =>
+      weirError('REQUEST_TIMED_OUT', `broker ${brokerId} did not exit within ${RECOVERY_MAX_MS} ms of SIGTERM`)
+    )
+    await this.#start(broker)
+  }
+
+  async #start(broker: DrillNode): Promise<void> {
+    await broker.start()
+    await broker.ready()
     await this.#until(
       'all replicas to be in sync',
-      async () => (await weir.admin.listPartitions(undefined, true)).length === 0
+      async () => (await this.#options.weir.admin.listPartitions(undefined, true)).length === 0
     )
-    return unavailableMs
   }
 
   #untilPublished(): Promise<void> {
@@ -137,20 +171,24 @@ class PublishDrill {
     )
   }
 
-  /** Waits until the subscriptions have reached every record that is acknowledged now. */
   async #untilDelivered(): Promise<void> {
+    await Promise.all([
+      this.#untilPassed('the subscriber without a group', (record) => this.#groupless.hasPassed(record)),
+      this.#untilPassed('the group', (record) => this.#members.some((member) => member.hasPassed(record)))
+    ])
+  }
+
+  /** Waits until `hasPassed` is true for every record that is acknowledged now. */
+  #untilPassed(who: string, hasPassed: (record: PlacedRecord) => boolean): Promise<void> {
     const newest = new Map<number, PlacedRecord>()
     for (const record of this.#publishers.acked)
       if (record.offset > (newest.get(record.partition)?.offset ?? -1)) newest.set(record.partition, record)
-    const hasCaughtUp = (subscribers: readonly Subscriber[]) =>
-      [...newest.values()].every((record) => subscribers.some((one) => one.hasPassed(record)))
-    await this.#until('the subscriber without a group to catch up', () => hasCaughtUp([this.#groupless]))
-    await this.#until('the group to catch up', () => hasCaughtUp(this.#members))
+    return this.#until(`${who} to catch up`, () => [...newest.values()].every(hasPassed))
   }
 
   #until(what: string, condition: () => Promise<boolean> | boolean): Promise<void> {
     return until(this.#options, what, () => {
-      for (const { failure } of [this.#publishers, ...this.#subscribers])
+      for (const { failure } of [this.#publishers, this.#handovers, ...this.#subscribers])
         if (failure !== undefined) throw new ClientFailure(failure)
       return condition()
     })

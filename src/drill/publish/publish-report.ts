@@ -4,7 +4,7 @@ import type { DrillScript } from '../scripts.ts'
 import { spread, type Spread } from '../statistics.ts'
 import { JAVA_PARTITIONS } from './java-partitions.ts'
 import type { CallCounts } from './publishers.ts'
-import type { PlacedRecord } from './records-client.ts'
+import { ROUND_TRIP_MS, type PlacedRecord, type RecordsClient } from './records-client.ts'
 
 /** The counts that must be 0, and their descriptions. */
 export const PUBLISH_VIOLATIONS = [
@@ -16,8 +16,12 @@ export const PUBLISH_VIOLATIONS = [
   ['wrongPartition', "not in the Java producer's partition"],
   ['missedByGroup', 'missed by the group'],
   ['missedWithoutGroup', 'missed without a group'],
-  ['repeatedWithoutGroup', 'repeated or reordered without a group']
+  ['repeatedWithoutGroup', 'repeated or reordered without a group'],
+  ['staleAfterHandover', 'applied after a newer record of their key'],
+  ['missedInHandover', 'skipped in a handover']
 ] as const
+
+const WITHOUT_HAPROXY = 'HAProxy, because the PATH has no haproxy 2.6 or later; all clients used nginx'
 
 type Violations = Readonly<Record<(typeof PUBLISH_VIOLATIONS)[number][0], number>>
 
@@ -32,8 +36,21 @@ export interface PublishHistory {
   readonly counts: CallCounts
   readonly reopenedStreams: number
   readonly outages: readonly Outage[]
+  readonly handovers: HandoverHistory
+  /** The load balancer of the distant client. */
+  readonly distantProxy: RecordsClient['proxy']
   /** Why the drill stopped early. */
   readonly failure: string | undefined
+}
+
+/** What the group of the slow member has done. Only planned restarts and rebalances affect it. */
+export interface HandoverHistory {
+  /** The records of all members, in the order in which their handlers finished. */
+  readonly applied: PlacedRecord[]
+  restarts: number
+  rebalances: number
+  /** For each added member, the time until it had its share of the partitions. */
+  readonly joinsMs: number[]
 }
 
 /** The effect of one kill. */
@@ -42,6 +59,8 @@ export interface Outage {
   readonly unavailableMs: number
   /** The time from the kill until all subscriptions had records that were published after it. */
   readonly catchUpMs: number
+  readonly hasRetriedCall: boolean
+  readonly hasReopenedStream: boolean
 }
 
 export interface PublishDrillReport extends Violations, Readonly<CallCounts> {
@@ -54,6 +73,14 @@ export interface PublishDrillReport extends Violations, Readonly<CallCounts> {
   readonly redeliveredToGroup: number
   readonly unavailableMs: Spread
   readonly catchUpMs: Spread
+  readonly plannedRestarts: number
+  readonly rebalances: number
+  readonly joinMs: Spread
+  readonly proxies: readonly string[]
+  /** The latency of the delayed link. */
+  readonly roundTripMs: number
+  /** What this run could not test, and why. It does not affect the verdict. */
+  readonly notCovered: readonly string[]
   readonly verdict: 'green' | 'red'
   /** Why the verdict is red. */
   readonly reason: string
@@ -63,15 +90,16 @@ export function publishReport(
   { script, seed, trials }: { readonly script: DrillScript; readonly seed: number; readonly trials: number },
   history: PublishHistory
 ): PublishDrillReport {
-  const { counts, failure, outages, receivedByGroup, reopenedStreams } = history
+  const { counts, distantProxy, failure, handovers, outages, receivedByGroup, reopenedStreams } = history
   const violations = findViolations(history)
   const unavailableMs = spread(outages.map((outage) => outage.unavailableMs))
   const reasons = PUBLISH_VIOLATIONS.flatMap(([key, text]) =>
     violations[key] > 0 ? [`${violations[key]} ${text}`] : []
   )
   if (failure !== undefined) reasons.unshift(failure)
-  else if (counts.retriedCalls === 0) reasons.push('the retry policy completed no interrupted call')
-  else if (reopenedStreams === 0) reasons.push('no kill interrupted a stream')
+  else if (!outages.some(({ hasRetriedCall }) => hasRetriedCall))
+    reasons.push('the retry policy completed no interrupted call')
+  else if (!outages.some(({ hasReopenedStream }) => hasReopenedStream)) reasons.push('no kill interrupted a stream')
   if (unavailableMs.p99 > script.limitMs)
     reasons.push(`publishing stalled for ${unavailableMs.p99} ms at p99, the limit is ${script.limitMs} ms`)
   return {
@@ -86,12 +114,24 @@ export function publishReport(
     redeliveredToGroup: receivedByGroup.length - new Set(receivedByGroup.map(placeAndContentOf)).size,
     unavailableMs,
     catchUpMs: spread(outages.map(({ catchUpMs }) => catchUpMs)),
+    plannedRestarts: handovers.restarts,
+    rebalances: handovers.rebalances,
+    joinMs: spread(handovers.joinsMs),
+    proxies: [...new Set(['nginx', distantProxy])],
+    roundTripMs: ROUND_TRIP_MS,
+    notCovered: distantProxy === 'haproxy' ? [] : [WITHOUT_HAPROXY],
     verdict: reasons.length === 0 ? 'green' : 'red',
     reason: reasons.join('; ')
   }
 }
 
-function findViolations({ acked, receivedByGroup, receivedWithoutGroup, stored }: PublishHistory): Violations {
+function findViolations({
+  acked,
+  handovers: { applied },
+  receivedByGroup,
+  receivedWithoutGroup,
+  stored
+}: PublishHistory): Violations {
   const ranks = new Map(acked.map((record, rank) => [contentOf(record), rank]))
   const firstCopies = new Map<string, PlacedRecord>()
   for (const record of stored) if (!firstCopies.has(contentOf(record))) firstCopies.set(contentOf(record), record)
@@ -105,8 +145,31 @@ function findViolations({ acked, receivedByGroup, receivedWithoutGroup, stored }
     wrongPartition: expected.filter(({ key, partition }) => JAVA_PARTITIONS.get(key) !== partition).length,
     missedByGroup: countMissing(stored, receivedByGroup),
     missedWithoutGroup: countMissing(stored, receivedWithoutGroup),
-    repeatedWithoutGroup: countRegressions(receivedWithoutGroup.map(({ offset, partition }) => [partition, offset]))
+    repeatedWithoutGroup: countRegressions(receivedWithoutGroup.map(({ offset, partition }) => [partition, offset])),
+    staleAfterHandover: countStale(applied),
+    missedInHandover: countSkipped(stored, applied)
   }
+}
+
+/** A repeat of a key's newest record is not stale, because it leaves the key's state unchanged. */
+function countStale(applied: readonly PlacedRecord[]): number {
+  const newest = new Map<string, number>()
+  let stale = 0
+  for (const { key, offset } of applied) {
+    if (offset < (newest.get(key) ?? -1)) stale++
+    else newest.set(key, offset)
+  }
+  return stale
+}
+
+/** The group leaves before the publishers stop, so only the gaps before each partition's last record count. */
+function countSkipped(stored: readonly PlacedRecord[], applied: readonly PlacedRecord[]): number {
+  const highest = new Map<number, number>()
+  for (const { offset, partition } of applied) highest.set(partition, Math.max(offset, highest.get(partition) ?? -1))
+  return countMissing(
+    stored.filter(({ offset, partition }) => offset <= (highest.get(partition) ?? -1)),
+    applied
+  )
 }
 
 function countMissing(expected: readonly PlacedRecord[], actual: readonly PlacedRecord[]): number {

@@ -1,19 +1,23 @@
 // The publishers of the `publish` drill. Each has its own producer token and its own keys, and makes one call at a time.
+// Every second one uses the distant client.
 
 import { sleep } from '../../lib/base/async.ts'
 import type { Clock, Timers } from '../../lib/ports.ts'
 import { GapTracker } from '../gap-tracker.ts'
 import { RECOVERY_MAX_MS } from '../polling.ts'
 import { JAVA_PARTITIONS } from './java-partitions.ts'
-import { isTransient, type KeyedRecord, type PlacedRecord, type RecordsClient } from './records-client.ts'
+import {
+  isTransient,
+  type DrillClients,
+  type KeyedRecord,
+  type PlacedRecord,
+  type RecordsClient
+} from './records-client.ts'
 
 export const PUBLISHER_IDS = [0, 1, 2, 3, 4, 5]
 export const CALL_INTERVAL_MS = 60
 
-export interface PublisherOptions {
-  readonly client: RecordsClient
-  /** Connects through HAProxy if it is installed. Every second publisher uses it. */
-  readonly distantClient: RecordsClient
+export interface PublisherOptions extends DrillClients {
   /** The records per second of all publishers. Each call has at least one record. */
   readonly rate: number
   readonly clock: Clock

@@ -1,10 +1,14 @@
-// A subscriber of the `publish` drill. It opens a new stream whenever one breaks, as the manual describes.
+// A subscriber of the `publish` drill with default options. It opens a new stream whenever one breaks.
 
 import { sleep } from '../../lib/base/async.ts'
 import type { Timers } from '../../lib/ports.ts'
-import { isTransient, type PlacedRecord, type RecordsClient, type ResumeOffset } from './records-client.ts'
-
-const REOPEN_DELAY_MS = 100
+import {
+  isTransient,
+  REOPEN_DELAY_MS,
+  type PlacedRecord,
+  type RecordsClient,
+  type ResumeOffset
+} from './records-client.ts'
 
 export class Subscriber {
   /** Every delivery, in order. */
@@ -27,18 +31,22 @@ export class Subscriber {
 
   async #run(client: RecordsClient, timers: Timers, topic: string, group: string): Promise<void> {
     while (this.failure === undefined) {
-      const end = await client.subscribe(
+      const stream = client.subscribe(
         { topics: [topic], group, offsets: group === '' ? [...this.#next.values()] : [] },
         {
           onOpen: (entryBroker) => {
             this.entryBroker = entryBroker
           },
-          onRecords: (records, next) => {
+          onResponse: ({ next, number, records }) => {
+            if (next === undefined) return
             this.received.push(...records)
             this.#next.set(next.partition, next)
+            if (group !== '') stream.send({ ack: number })
           }
         }
       )
+      if (group === '') stream.closeRequests()
+      const end = await stream.ended
       this.entryBroker = undefined
       if (isTransient(client, end)) this.reopenedStreams++
       else this.failure = `Subscribe ended with ${end.status}: ${end.details}`

@@ -16,6 +16,10 @@ describe('the verdict of the publish drill', () => {
   const [a, b] = [at(0, 'a'), at(1, 'b')]
   const misplaced = [{ ...a, partition: partition + 1 }]
   const counts = { calls: 2, retriedCalls: 1, incompleteCalls: {} }
+  const outage = { unavailableMs: script.limitMs, catchUpMs: 0, hasRetriedCall: true, hasReopenedStream: true }
+  const applying = (...applied: PlacedRecord[]) => ({
+    handovers: { applied, restarts: 1, rebalances: 1, joinsMs: [1] }
+  })
   const reportOf = ({ stored = [a, b], ...changes }: Partial<PublishHistory>) =>
     publishReport(
       { script, seed: 1, trials: 1 },
@@ -26,7 +30,9 @@ describe('the verdict of the publish drill', () => {
         receivedWithoutGroup: stored,
         counts,
         reopenedStreams: 1,
-        outages: [{ unavailableMs: script.limitMs, catchUpMs: 0 }],
+        outages: [outage],
+        ...applying(),
+        distantProxy: 'haproxy',
         failure: undefined,
         ...changes
       }
@@ -34,6 +40,18 @@ describe('the verdict of the publish drill', () => {
 
   it('is green although the group receives a record twice', () => {
     expect(reportOf({ receivedByGroup: [a, b, a] })).to.include({ verdict: 'green', redeliveredToGroup: 1 })
+  })
+
+  it('is green although a handover repeats the newest record of a key, or the group leaves before the end', () => {
+    expect(reportOf(applying(a, a, b, b))).to.include({ verdict: 'green' })
+    expect(reportOf(applying(a))).to.include({ verdict: 'green' })
+  })
+
+  it('is green without HAProxy, and says that it was not covered', () => {
+    expect(reportOf({})).to.deep.include({ proxies: ['nginx', 'haproxy'], notCovered: [] })
+    const report = reportOf({ distantProxy: 'nginx' })
+    expect(report).to.deep.include({ verdict: 'green', proxies: ['nginx'] })
+    expect(report.notCovered.join()).to.include('HAProxy')
   })
 
   const FAILURES: Readonly<Record<string, Partial<PublishHistory>>> = {
@@ -46,11 +64,13 @@ describe('the verdict of the publish drill', () => {
     '1 missed by the group': { receivedByGroup: [b, b] },
     '1 missed without a group': { receivedWithoutGroup: [a, at(1, 'changed')] },
     '2 repeated or reordered without a group': { receivedWithoutGroup: [b, a, b] },
-    'the retry policy completed no interrupted call': { counts: { ...counts, retriedCalls: 0 } },
-    'no kill interrupted a stream': { reopenedStreams: 0 },
+    '2 applied after a newer record of their key': applying(a, b, a, a, b),
+    '1 skipped in a handover': applying(b),
+    'the retry policy completed no interrupted call': { outages: [{ ...outage, hasRetriedCall: false }] },
+    'no kill interrupted a stream': { outages: [{ ...outage, hasReopenedStream: false }] },
     'a client gave up': { failure: 'a client gave up' },
     [`publishing stalled for 60000 ms at p99, the limit is ${script.limitMs} ms`]: {
-      outages: [{ unavailableMs: 60_000, catchUpMs: 0 }]
+      outages: [{ ...outage, unavailableMs: 60_000 }]
     }
   }
   for (const [reason, changes] of Object.entries(FAILURES)) {
