@@ -14,13 +14,15 @@ import { LEVEL_ONE_BROKER_SETTINGS, topicSettingLevel } from '../../../src/lib/c
 import { imageHash } from '../../../src/lib/metadata/image.ts'
 import { encodeSnapshot } from '../../../src/lib/metadata/snapshot.ts'
 import { featureLevelOf } from '../../../src/lib/metadata/codec.ts'
+import { FEATURE_LEVELS } from '../../../src/lib/base/features.ts'
 import { RELEASE_VERSION, versionText } from '../../../src/lib/base/release.ts'
 import { entryName, QUARANTINE_DIR } from '../../../src/lib/storage/quarantine-format.ts'
 import { run, skip } from '../interop/external-program.ts'
 import { EACH_KIND, replayed } from '../../unit/src/lib/metadata/samples.ts'
 import { contentsOf } from '../../support/directory-contents.ts'
 import { until } from '../../support/ledger.ts'
-import { builtPath } from '../../support/paths.ts'
+import { builtPath, repoPath } from '../../support/paths.ts'
+import { PROCESS_TIMEOUT_MS } from '../../support/timeouts.ts'
 import { buildEarlierRelease, EARLIER_RELEASES, type EarlierRelease } from './earlier-release/build.ts'
 
 const TOPIC = 'orders'
@@ -172,6 +174,18 @@ function testMixedReleases(from: EarlierRelease): void {
       expect(code).to.not.equal(0)
       expect(err).to.include('controller 1, controller 2, controller 3, broker 2')
     })
+
+    if (level >= FEATURE_LEVELS.recordsService) {
+      it('serve Publish, Subscribe and Work through a broker of either release', async () => {
+        const program = repoPath('test/fixtures/compat/v5/programs/grpc.js')
+        const results = await Promise.all(
+          cluster.bootstrap.map((address) =>
+            run(process.execPath, [program, address], { timeoutMs: PROCESS_TIMEOUT_MS })
+          )
+        )
+        expect(results.map(({ err, out }) => err + out)).to.deep.equal(['done\n', 'done\n'])
+      })
+    }
 
     if (level === 1) {
       it('say that group settings need a newer release', async () => {

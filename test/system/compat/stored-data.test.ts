@@ -15,6 +15,7 @@ import { methods } from '../../../src/lib/rpc/protos.ts'
 import { readWithKafkajs } from '../../support/compacted-topics.ts'
 import { repoPath } from '../../support/paths.ts'
 import { scratch } from '../../support/scratch.ts'
+import { publishSample, PUBLISHED_TOPIC, TOKEN_LINE } from './published.ts'
 import { aclLines, leaderAddress, storedBatches, storedLines, type StoredBatch } from './stored.ts'
 
 const SAMPLES = 'test/fixtures/compat'
@@ -44,6 +45,7 @@ describe('data stored by earlier releases', () => {
         .trimEnd()
         .split('\n')
       const isAcl = (line: string) => line.startsWith('acl ')
+      const tokenLine = stored.find((line) => line.startsWith(TOKEN_LINE))
 
       before(async () => {
         const data = directory()
@@ -71,7 +73,7 @@ describe('data stored by earlier releases', () => {
       })
 
       it('returns every record, batch, producer, replica assignment and setting', async () => {
-        const then = stored.filter((line) => !isAcl(line))
+        const then = stored.filter((line) => !isAcl(line) && line !== tokenLine)
         const now = (await storedLines(weir)).filter((line) => then.includes(line) || !STARTUP_ELECTION.test(line))
         expect(
           then.filter((line) => !now.includes(line)),
@@ -116,6 +118,18 @@ describe('data stored by earlier releases', () => {
         expect(after.slice(0, -1), 'the existing batches').to.deep.equal(before)
         expect(after.at(-1)!.leaderEpoch, 'the leader epoch of the new batch').to.be.greaterThan(last.leaderEpoch)
       })
+
+      if (tokenLine !== undefined)
+        it('stores a repeated Publish call once, and accepts the token of its response', async () => {
+          const count = async () =>
+            (await weir.admin.offsets(PUBLISHED_TOPIC, 'end')).reduce((sum, { offset }) => sum + offset, 0)
+          const before = await count()
+          const token = Buffer.from(tokenLine.slice(TOKEN_LINE.length), 'hex')
+          const repeated = await publishSample(cluster.bootstrap[0]!, token)
+          expect([repeated.positions.length, await count()]).to.deep.equal([before, before])
+          await publishSample(cluster.bootstrap[1]!, repeated.producerToken)
+          expect(await count()).to.equal(2 * before)
+        })
 
       it('appends new records after the existing ones in every topic', async () => {
         const producer = weir.producer()

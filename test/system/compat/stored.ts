@@ -22,6 +22,8 @@ import { methods } from '../../../src/lib/rpc/protos.ts'
 
 const TIMEOUT_MS = 10_000
 const FORM_BATCHES = 1
+/** Samples from format version 5 on have a deferred job. Its due time varies, because it uses the monotonic clock. */
+const DEFERRAL_PRECISION_MS = 3_600_000
 
 /** The header fields of a stored batch that must survive an upgrade. */
 export interface StoredBatch {
@@ -48,8 +50,13 @@ export async function storedLines(weir: Weir): Promise<string[]> {
     queueLines(weir),
     accessLines(weir),
     lossLines(weir),
-    ...(featureLevel >= FEATURE_LEVELS.jobQueues ? [jobLines(weir)] : []),
+    ...(featureLevel >= FEATURE_LEVELS.jobQueues
+      ? [jobLines(weir, featureLevel >= FEATURE_LEVELS.queueHolds ? DEFERRAL_PRECISION_MS : 1)]
+      : []),
     ...(featureLevel >= FEATURE_LEVELS.schemaRegistry ? [schemaLines(weir)] : []),
+    ...(featureLevel >= FEATURE_LEVELS.queueHolds ? [holdLines(weir)] : []),
+    ...(featureLevel >= FEATURE_LEVELS.schemaContracts ? [contractLines(weir)] : []),
+    ...(featureLevel >= FEATURE_LEVELS.topicRestore ? topics.map(({ name }) => restoreLines(weir, name)) : []),
     ...topics.map(({ name }) => topicLines(weir, name))
   ])
   return [`cluster ${clusterId}`, ...parts.flat()].sort()
@@ -96,13 +103,16 @@ async function queueLines({ admin }: Weir): Promise<string[]> {
   return queues.map((queue) => `queue ${queue.group} ${JSON.stringify(queue, fields)}`)
 }
 
-async function jobLines({ admin }: Weir): Promise<string[]> {
+async function jobLines({ admin }: Weir, precisionMs: number): Promise<string[]> {
   const fields = ['topic', 'partition', 'offset', 'state', 'attempts', 'lastError', 'dueAt']
   const lines: string[] = []
   for (const { group } of await admin.listQueues()) {
     for (const state of JOB_STATES) {
       const { jobs } = await admin.listJobs(group, { state })
-      lines.push(...jobs.map((job) => `job ${group} ${JSON.stringify(job, fields)}`))
+      for (const job of jobs) {
+        const dueAt = job.dueAt && Math.round(job.dueAt / precisionMs) * precisionMs
+        lines.push(`job ${group} ${JSON.stringify({ ...job, dueAt }, fields)}`)
+      }
     }
   }
   return lines
@@ -116,6 +126,35 @@ async function schemaLines({ schemas }: Weir): Promise<string[]> {
     lines.push(`subject ${subject} ${(await schemas.getConfig(scope)).compatibility} ${await schemas.getMode(scope)}`)
   }
   return lines
+}
+
+async function holdLines({ admin }: Weir): Promise<string[]> {
+  const fields = ['topic', 'partition', 'group', 'fromOffset', 'toOffset', 'cause']
+  const lines = (await admin.listJobLosses()).losses.map((loss) => `job loss ${JSON.stringify(loss, fields)}`)
+  for (const { group } of await admin.listQueues()) {
+    const values = await admin.describeConfigs({ scope: 'group', name: group })
+    const own = values.filter(({ source }) => source === 'group')
+    lines.push(...own.map(({ key, value }) => `group ${group} ${key}=${value}`))
+  }
+  return lines
+}
+
+async function contractLines({ schemas }: Weir): Promise<string[]> {
+  const lines = (await schemas.listSchemas()).map(
+    ({ guid, metadata, ruleSet, subject, version }) =>
+      `contract ${subject} ${version} ${JSON.stringify({ guid, metadata, ruleSet })}`
+  )
+  for (const subject of await schemas.listSubjects()) {
+    const config = await schemas.getConfig({ subject, defaultToGlobal: true })
+    const { compatibilityGroup, defaultMetadata, validateNewSchemas } = config
+    lines.push(`contracts ${subject} ${JSON.stringify({ compatibilityGroup, defaultMetadata, validateNewSchemas })}`)
+  }
+  return lines
+}
+
+async function restoreLines({ admin }: Weir, topic: string): Promise<string[]> {
+  const restore = await admin.describeRestore({ topic })
+  return restore.state === 'none' ? [] : [`restore ${topic} ${JSON.stringify(restore, ['state', 'archiveId'])}`]
 }
 
 async function lossLines({ admin }: Weir): Promise<string[]> {

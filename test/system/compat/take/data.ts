@@ -6,13 +6,16 @@ import { join } from 'node:path'
 
 import type { CodecName, NewTopic, OutgoingRecord, Producer, Weir } from '../../../../src/client/types.ts'
 import { makeTempDir } from '../../../support/paths.ts'
+import { PUBLISHED_TOPIC, publishSample, TOKEN_LINE } from '../published.ts'
 import { storedLines, topicLines } from '../stored.ts'
 import { fillAcls, fillCoordinated } from './coordinated-data.ts'
+import { fillHolds } from './hold-data.ts'
 import { fillJobs } from './job-data.ts'
 import { startMirrorSource } from './mirror-source.ts'
 import { fillQueue } from './queue-data.ts'
+import { acceptCorruption, CORRUPT_TOPIC, corruptFirstBatch, fillRestored } from './recovered-data.ts'
 import { stopProcess, type Release, type UpDocument } from './release.ts'
-import { fillSchemas } from './schema-data.ts'
+import { fillContracts, fillSchemas } from './schema-data.ts'
 import { until } from './until.ts'
 
 const CODECS: readonly CodecName[] = ['none', 'gzip', 'snappy', 'lz4', 'zstd']
@@ -39,6 +42,7 @@ const TOPICS: readonly NewTopic[] = [
   // Broker 3 is killed last, which makes it an eligible leader replica.
   { name: 'strict', assignment: [[1, 3]], configs: { ...SMALL, 'min.insync.replicas': '2' } },
   { name: 'lost', assignment: [[1]], configs: SMALL },
+  { name: CORRUPT_TOPIC, assignment: [[1]], configs: SMALL },
   {
     name: 'tiered',
     partitions: 1,
@@ -100,14 +104,15 @@ export async function recordData(release: Release, port: number, into: string): 
  */
 async function filled(release: Release, port: number, data: string, bucket: string): Promise<string[]> {
   const settings = ['--data', data, '--port', String(port), '--bucket', bucket]
-  await onCluster(release, [...settings, '--brokers', '4'], fill)
+  const token = await onCluster(release, [...settings, '--brokers', '4'], fill)
   rmSync(join(data, 'broker-4'), { recursive: true })
   // The cluster records this as a data loss.
   rmSync(join(data, 'broker-1', 'lost-0'), { recursive: true })
+  corruptFirstBatch(data)
   // ACLs can be created and listed only in a secure cluster. Its certificates and keys are not archived.
   const acls = await onCluster(release, [...settings, '--secure'], fillAcls)
   rmSync(join(data, 'secure'), { recursive: true })
-  return [...acls, ...(await onCluster(release, settings, (weir, document) => crash(weir, document, release)))]
+  return [token, ...acls, ...(await onCluster(release, settings, (weir, document) => crash(weir, document, release)))]
 }
 
 async function onCluster<T>(
@@ -138,7 +143,8 @@ async function onCluster<T>(
   }
 }
 
-async function fill(weir: Weir, document: UpDocument): Promise<void> {
+/** Returns the line of `data.txt` that has a producer token. */
+async function fill(weir: Weir, document: UpDocument): Promise<string> {
   await until('broker 4 is empty', async () => (await weir.admin.decommissionBroker(4)).remaining === 0)
   kill(document, 4, 'SIGTERM')
   await until('broker 4 is unregistered', async () => (await weir.admin.decommissionBroker(4)).forgotten)
@@ -158,12 +164,25 @@ async function fill(weir: Weir, document: UpDocument): Promise<void> {
   await fillCoordinated(weir)
   await fillQueue(weir)
   await fillJobs(weir)
+  await fillHolds(weir)
   await fillSchemas(weir)
+  await fillContracts(weir)
+  const token = await fillPublished(weir, document.brokers[0]!.grpc)
   await until(
     'records are only in the bucket',
     async () => (await weir.admin.describeTier('tiered'))[0]!.localStartOffset > 0
   )
   await until('the backup is current', async () => (await weir.admin.describeBackup()).current)
+  await fillRestored(weir, 'stamped')
+  return token
+}
+
+async function fillPublished({ admin }: Weir, address: string): Promise<string> {
+  await admin.createTopic({ name: PUBLISHED_TOPIC, partitions: 2, replicationFactor: 3, configs: SMALL })
+  await admin.waitForTopic(PUBLISHED_TOPIC, WAIT_MS)
+  const { producerToken } = await publishSample(address)
+  await publishSample(address, producerToken)
+  return `${TOKEN_LINE}${Buffer.from(producerToken).toString('hex')}`
 }
 
 /** The mirror is deleted, because a cluster that opens the sample would otherwise connect to the source's old port. */
@@ -179,6 +198,7 @@ async function fillMirrored({ admin }: Weir): Promise<void> {
  * Kills brokers while producing. Returns the expected output of `storedLines`, which every later release must match.
  */
 async function crash(weir: Weir, document: UpDocument, release: Release): Promise<string[]> {
+  await acceptCorruption(weir)
   const producer = weir.producer({ lingerMs: 0 })
   await send(producer, 'again', 5, 'made again')
   await send(producer, 'rich', 9, 'before the crash')
