@@ -1,7 +1,7 @@
 // Accesses private fields of grpc-js and of sockets, for what their public interfaces cannot do. The tests of streams,
 // TLS, flow control, keepalive and the memory budget fail if these fields change.
 
-import type { Http2Server } from 'node:http2'
+import type { Http2Server, ServerHttp2Stream } from 'node:http2'
 
 import { Metadata, type Server, type ServerInterceptingCallInterface } from '@grpc/grpc-js'
 
@@ -33,6 +33,33 @@ export function internalsOf(call: Pick<ServerInterceptingCallInterface, 'getPeer
 export function http2ServerOf(server: Server): Http2Server {
   const [http2] = (server as unknown as { http2Servers: Map<Http2Server, unknown> }).http2Servers.keys()
   return http2!
+}
+
+/** Reports each chunk that a stream receives, and null at its end. A paused stream emits no event for them. */
+export function onArrival(stream: ServerHttp2Stream, listener: (chunk: Buffer | null) => void): void {
+  const push = stream.push.bind(stream)
+  stream.push = (chunk: Buffer | null) => {
+    const hasRoom = push(chunk)
+    listener(chunk)
+    return hasRoom
+  }
+}
+
+type SendStatus = ServerInterceptingCallInterface['sendStatus']
+
+/**
+ * Passes the status of a call through `change`, also if grpc-js itself ends the call. Returns a function that sends a
+ * status without it.
+ */
+export function interceptStatus(
+  call: ServerInterceptingCallInterface,
+  change: (status: Parameters<SendStatus>[0]) => Parameters<SendStatus>[0]
+): SendStatus {
+  const send = call.sendStatus.bind(call)
+  call.sendStatus = (status) => {
+    send(change(status))
+  }
+  return send
 }
 
 interface SocketHandle {

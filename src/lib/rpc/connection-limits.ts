@@ -2,6 +2,7 @@
 // unauthenticated.
 
 import { noop } from '../base/async.ts'
+import { getOrCreate } from '../base/maps.ts'
 import type { Socket } from '../os/sockets.ts'
 import { verifiedName, verifiedNames } from '../os/tls-server.ts'
 import { nodeOf, type ServerTls } from './node-certificate.ts'
@@ -9,6 +10,11 @@ import { after } from './time.ts'
 
 /** The time within which a client without a certificate must make an authenticated call. */
 const AUTHENTICATION_TIMEOUT_MS = 10_000
+/**
+ * A load balancer keeps a connection for its health checks, and has no credentials. This many such connections are
+ * exempt from the timeout. They still count as unauthenticated, so they make room for clients.
+ */
+const HEALTH_CHECKERS_MAX = 1_000
 
 export interface ListenerLimits {
   /** The value of grpc.max.connections. */
@@ -28,7 +34,12 @@ export interface LimitedConnection {
   readonly authenticated: () => void
   /** Sets the one function that is called when the connection is authenticated, or at once if it need not be. */
   readonly whenAuthenticated: (then: () => void) => void
+  /** Reports each HTTP/2 call. The timeout is suspended for as long as all of them are health checks. */
+  readonly called: (isHealthCheck: boolean) => void
 }
+
+/** Connections, oldest first. Each is represented by a function that closes it. */
+type Closers = Set<(reason: string) => void>
 
 export class ConnectionLimits {
   readonly #options: ListenerLimits
@@ -36,10 +47,10 @@ export class ConnectionLimits {
   /** Keyed by the client's `address:port`, which is all that grpc-js exposes about the connection of a call. */
   readonly #connections = new Map<string, LimitedConnection>()
   readonly #countByAddress = new Map<string, number>()
-  /**
-   * The connections that have not authenticated yet, oldest first. Each is represented by a function that closes it.
-   */
-  readonly #unauthenticated = new Set<(reason: string) => void>()
+  /** The connections that have not authenticated yet. */
+  readonly #unauthenticated: Closers = new Set()
+  readonly #unauthenticatedByAddress = new Map<string, Closers>()
+  readonly #healthCheckers: Closers = new Set()
   #count = 0
 
   constructor(options: ListenerLimits, tls: ServerTls | undefined) {
@@ -66,20 +77,17 @@ export class ConnectionLimits {
   }
 
   /**
-   * Returns the reason for rejecting a new connection, if any. At the total limit, the oldest unauthenticated
+   * Returns the reason for rejecting a new connection, if any. At a limit, the oldest unauthenticated
    * connection is closed to make room.
    */
   #makeRoom(address: string): string | undefined {
     const { connections, connectionsPerAddress } = this.#options
     if ((this.#countByAddress.get(address) ?? 0) >= connectionsPerAddress) {
-      return `grpc.max.connections.per.ip=${connectionsPerAddress} reached`
+      const reason = `grpc.max.connections.per.ip=${connectionsPerAddress} reached`
+      return closeOldest(this.#unauthenticatedByAddress.get(address), reason)
     }
     if (this.#count < connections) return undefined
-    const reason = `grpc.max.connections=${connections} reached`
-    const [closeOldest] = this.#unauthenticated
-    if (closeOldest === undefined) return reason
-    closeOldest(reason)
-    return undefined
+    return closeOldest(this.#unauthenticated, `grpc.max.connections=${connections} reached`)
   }
 
   #add(socket: Socket, mustAuthenticate: boolean): void {
@@ -91,10 +99,19 @@ export class ConnectionLimits {
       remove()
       this.close(socket, reason)
     }
+    const startAuthenticationTimer = () => {
+      cancelTimeout = after(AUTHENTICATION_TIMEOUT_MS, () => {
+        close(`not authenticated within ${AUTHENTICATION_TIMEOUT_MS} ms`)
+      })
+    }
     const stopAuthenticationTimer = () => {
       cancelTimeout()
       this.#unauthenticated.delete(close)
+      this.#healthCheckers.delete(close)
+      const ofAddress = this.#unauthenticatedByAddress.get(address)
+      if (ofAddress?.delete(close) === true && ofAddress.size === 0) this.#unauthenticatedByAddress.delete(address)
     }
+    let hasOtherCalls = false
     let onAuthenticated = noop
     const connection: LimitedConnection = {
       publicCalls: 0,
@@ -106,6 +123,16 @@ export class ConnectionLimits {
       whenAuthenticated: (then) => {
         if (this.#unauthenticated.has(close)) onAuthenticated = then
         else then()
+      },
+      called: (isHealthCheck) => {
+        if (hasOtherCalls || !this.#unauthenticated.has(close)) return
+        if (!isHealthCheck) {
+          hasOtherCalls = true
+          if (this.#healthCheckers.delete(close)) startAuthenticationTimer()
+        } else if (this.#healthCheckers.size < HEALTH_CHECKERS_MAX) {
+          this.#healthCheckers.add(close)
+          cancelTimeout()
+        }
       }
     }
     const remove = () => {
@@ -120,9 +147,8 @@ export class ConnectionLimits {
     socket.once('close', remove)
     if (!mustAuthenticate) return
     this.#unauthenticated.add(close)
-    cancelTimeout = after(AUTHENTICATION_TIMEOUT_MS, () => {
-      close(`not authenticated within ${AUTHENTICATION_TIMEOUT_MS} ms`)
-    })
+    getOrCreate(this.#unauthenticatedByAddress, address, (): Closers => new Set()).add(close)
+    startAuthenticationTimer()
   }
 
   #adjustCount(address: string, by: number): void {
@@ -138,6 +164,13 @@ export class ConnectionLimits {
     this.#options.onClosed(socket.remoteAddress ?? 'unknown', reason)
     socket.destroy()
   }
+}
+
+/** Returns `reason` if there is no connection to close. */
+function closeOldest(connections: Closers | undefined, reason: string): string | undefined {
+  const [close] = connections ?? []
+  close?.(reason)
+  return close === undefined ? reason : undefined
 }
 
 export function peerOf({ remoteAddress, remotePort }: Socket): string {

@@ -20,7 +20,7 @@ import { certificateUser } from '../os/certificate-identity.ts'
 import { listenForSockets, type SocketListener } from '../os/sockets.ts'
 import type { ErrorBoundary } from '../error-boundary.ts'
 import type { Handler, Listener, Method, Ports, Timer } from '../ports.ts'
-import { http2ServerOf, internalsOf, sendWithoutCopy } from './call-internals.ts'
+import { http2ServerOf, interceptStatus, internalsOf, sendWithoutCopy } from './call-internals.ts'
 import { asBuffer } from './call-stream.ts'
 import { ConnectionLimits, type LimitedConnection, type ListenerLimits } from './connection-limits.ts'
 import { DecodeQueue, isNodeMethod } from './decode-queue.ts'
@@ -38,6 +38,7 @@ import type { DirectMethods } from './direct-methods.ts'
 import { addReflection } from './reflection.ts'
 import { ErrorResponses } from './call-errors.ts'
 import { nodeOf, type ServerTls } from './node-certificate.ts'
+import { normalizeTimeout } from './timeout-header.ts'
 import { meterCall } from './call-memory.ts'
 
 /**
@@ -50,6 +51,8 @@ const INFLIGHT_BYTES_MAX = 256 * 1024
  * are repeated in the response.
  */
 const LARGE_REQUEST_BYTES = 4 * 1024 * 1024
+/** A client that has sent no message for this long is taken to wait for the response headers, as tonic's callers do. */
+const FIRST_MESSAGE_MS = 1_000
 
 export interface ListenerOptions {
   /** The maximum size of an outgoing message. */
@@ -95,7 +98,10 @@ export async function listenGrpc(
   const setServing = addHealth(server, services)
   addReflection(server, [...services, HEALTH_SERVICE], errors)
   server.createConnectionInjector(ServerCredentials.createInsecure())
-  const http2 = new Http2Connections({ server: http2ServerOf(server), limits: connections, memory: options.memory })
+  const http2Server = http2ServerOf(server).prependListener('stream', (_stream, headers) => {
+    normalizeTimeout(headers, byPath.get(headers[':path'] ?? '')?.kind === 'unary')
+  })
+  const http2 = new Http2Connections({ server: http2Server, limits: connections, memory: options.memory })
   const { maxMessageBytes, maxRequestBytes, direct } = options
   const sockets = await listenForSockets(
     address,
@@ -160,6 +166,7 @@ function interceptor(
   return (method, call) => {
     const handler = handlers.get(method.path)
     const connection = connections.find(call.getPeer())
+    interceptStatus(call, withAcceptedEncodings)
     if (handler === undefined) return limitPublicCall(call, connection)
     const boundary = errors.boundary(method.path, (rejection) => {
       call.sendStatus(rejection)
@@ -175,6 +182,14 @@ function interceptor(
       })
     )
   }
+}
+
+/** grpc-js rejects an unknown compression as UNIMPLEMENTED, but omits the alternatives, which the protocol requires. */
+function withAcceptedEncodings(ended: Parameters<ServerCall['sendStatus']>[0]): typeof ended {
+  if (ended.code !== status.UNIMPLEMENTED) return ended
+  const metadata = ended.metadata?.clone() ?? new Metadata()
+  metadata.set('grpc-accept-encoding', 'identity,deflate,gzip')
+  return { ...ended, metadata }
 }
 
 class InterceptedCall extends ServerInterceptingCall {
@@ -366,7 +381,18 @@ function runStream(
   const { maxMessageBytes, tls } = options
   const { path } = handler.method
   const caller = new IncomingCall(call, identityOf(call, tls))
-  const stream = new IncomingStream(handler, caller, errors, {
+  // After a deadline or an invalid request, grpc-js reports the end of the call only when the client has read everything.
+  // A write in between would keep the status from being sent.
+  const sendStatus = interceptStatus(call, (ended) => {
+    queueMicrotask(boundary.guard(() => stream.disconnect(ended.details)))
+    return ended
+  })
+  let headersTimer: Timer | undefined
+  const cancelHeadersTimer = () => {
+    if (headersTimer !== undefined) boundary.cancel(headersTimer)
+    headersTimer = undefined
+  }
+  const stream: IncomingStream = new IncomingStream(handler, caller, errors, {
     maxMessageBytes,
     decodeQueue,
     memory,
@@ -381,26 +407,30 @@ function runStream(
     },
     // A gRPC server cannot half-close, so this ends the call in both directions.
     finish: () => {
-      call.sendStatus({ code: status.OK, details: 'OK' })
+      sendStatus({ code: status.OK, details: 'OK' })
     },
     abort: (code, reason) => {
-      call.sendStatus(
+      sendStatus(
         code === status.INVALID_ARGUMENT ? errors.malformed(reason, path) : { code, details: statusDetails(reason) }
       )
     },
     reject: (rejection) => {
-      call.sendStatus(rejection)
+      sendStatus(rejection)
     }
   })
   startCall(call, boundary, {
     onReceiveMetadata: (metadata) => {
       caller.readAuthorization(metadata)
       // Send the metadata immediately, so that the client knows that the stream was accepted. This rules out
-      // retries by a gRPC retry policy, so `Records` sends it with the first response instead.
-      if (!isRecordsMethod(path)) call.sendMetadata(new Metadata())
+      // retries by a gRPC retry policy, so `Records` sends it with the first response instead, unless the client
+      // seems to wait for it.
+      const sendHeaders = () => call.sendMetadata(new Metadata())
+      if (isRecordsMethod(path)) headersTimer = boundary.after(FIRST_MESSAGE_MS, sendHeaders)
+      else sendHeaders()
       stream.run(connection)
     },
     onReceiveMessage: (message: Buffer) => {
+      cancelHeadersTimer()
       stream.received(message)
     },
     onReceiveHalfClose: () => {
@@ -411,6 +441,7 @@ function runStream(
       })
     },
     onCancel: () => {
+      cancelHeadersTimer()
       stream.disconnect(`${caller.peer} canceled the stream or lost its connection`)
     }
   })

@@ -24,6 +24,10 @@ const messages = new protobuf.Root()
   .add(new protobuf.Type('Response').add(new protobuf.Field('status', 1, 'int32')))
   .add(new protobuf.Type('List').add(new protobuf.MapField('statuses', 1, 'string', 'Response')))
 
+export function isHealthMethod(path: string | undefined): boolean {
+  return ['Check', 'List', 'Watch'].some((name) => path === `/${HEALTH_SERVICE}/${name}`)
+}
+
 /**
  * Registers the health service for `services` and for the server as a whole (the empty name). Returns a function that
  * sets their status, which is initially SERVING.

@@ -7,15 +7,18 @@ import { WindowBudget } from '../base/memory/window-budget.ts'
 import type { ErrorBoundary } from '../error-boundary.ts'
 import type { Socket } from '../os/sockets.ts'
 import { BlockedReads } from './blocked-reads.ts'
-import { SocketInternals } from './call-internals.ts'
+import { onArrival, SocketInternals } from './call-internals.ts'
 import { memoryOf } from './call-memory.ts'
 import { peerOf, type ConnectionLimits } from './connection-limits.ts'
+import { isHealthMethod } from './health-service.ts'
 import { Keepalive } from './keepalive.ts'
 import { ReceiveWindows } from './receive-windows.ts'
 import { afterInBackground } from './time.ts'
 
 /** Time is counted in ticks, so a client is not blamed for the time in which this process did not run. */
 const TICK_MS = 250
+/** A connection with more calls in progress is not a health checker, which limits the memory that one can hold. */
+const HEALTH_CHECKS_MAX = 4
 
 export interface Http2Dependencies {
   readonly server: Http2Server
@@ -56,6 +59,8 @@ export class Http2Connections {
     const windows = new ReceiveWindows(session, this.#windows, (reason) => {
       limits.close(socket, reason)
     })
+    let unauthenticatedCalls = 0
+    /** Set once the client is authenticated. */
     let reads: BlockedReads | undefined
     const trust = () => {
       if (session.destroyed) return
@@ -64,8 +69,18 @@ export class Http2Connections {
     }
     if (limited === undefined) trust()
     else limited.whenAuthenticated(trust)
-    session.prependListener('stream', (stream) => {
-      windows.track(stream)
+    session.prependListener('stream', (stream, headers) => {
+      const count = windows.track(stream)
+      onArrival(stream, (chunk) => {
+        if (chunk !== null) count(chunk.length)
+        // After a reset without an error code, Node.js would keep the stream until it has been read to its end.
+        else if (stream.closed) queueMicrotask(() => stream.destroy())
+      })
+      if (reads !== undefined) return
+      stream.once('close', () => {
+        unauthenticatedCalls--
+      })
+      limited?.called(++unauthenticatedCalls <= HEALTH_CHECKS_MAX && isHealthMethod(headers[':path']))
     })
     const tick = boundary.guard(() => {
       // Destroying the session would close the socket only after the last write, which a frozen client blocks.

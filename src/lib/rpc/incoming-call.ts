@@ -58,7 +58,8 @@ export class IncomingCall implements Caller {
     this.peer = call.getPeer().replace(/^([^[]*:.*):(\d+)$/, '[$1]:$2')
     this.dialled = call.getHost()
     const leftMs = timeLeft(call.getDeadline())
-    this.timeoutMs = leftMs === Infinity ? defaultMs : leftMs
+    // A handler may pass this on to another call, whose timeout must be positive.
+    this.timeoutMs = leftMs === Infinity ? defaultMs : Math.max(leftMs, 1)
   }
 
   get node(): string | undefined {

@@ -48,8 +48,8 @@ export class ReceiveWindows {
     if (this.#hasBulkData) this.#open()
   }
 
-  /** Must be called for every stream, before it is read. */
-  track(stream: ServerHttp2Stream): void {
+  /** Must be called for every stream, before it is read. Returns the function to call when data has arrived. */
+  track(stream: ServerHttp2Stream): (bytes: number) => void {
     const defaultBytes = DEFAULT_WINDOW_BYTES + stream.readableHighWaterMark + FRAME_BYTES_MAX
     let receivedBytes = 0
     let backlogBytes = 0
@@ -71,13 +71,7 @@ export class ReceiveWindows {
       this.#open()
     }
     count(stream.readableLength)
-    // A paused stream emits no event when data arrives.
-    const push = stream.push.bind(stream)
-    stream.push = (chunk: Buffer | null) => {
-      const hasRoom = push(chunk)
-      count(chunk?.length ?? 0)
-      return hasRoom
-    }
+    return count
   }
 
   tick(elapsedMs: number): void {

@@ -63,8 +63,8 @@ async function handleRequest({ bytes, path, services }: ReflectionRequest): Prom
 
 async function load(services: readonly string[]): Promise<ReadonlyMap<string, ReflectionVersion>> {
   const { healthProto, ReflectionService } = await import('./reflection-package.ts')
-  const { packageDefinition } = await import('./package-definition.ts')
-  descriptors ??= withMapEntries(packageDefinition([healthProto]))
+  const { errorInfoDefinition, packageDefinition } = await import('./package-definition.ts')
+  descriptors ??= withMapEntries([packageDefinition([healthProto]), errorInfoDefinition()])
   const versions = new Map<string, ReflectionVersion>()
   // The library exposes its handlers only by registering them with a server, so a stub server captures them.
   const recorder = {
@@ -93,14 +93,15 @@ interface ReflectionMessage {
  * Fixes the type names of map entries. For a map field `sizes`, protobufjs names the entry type Sizes instead of
  * SizesEntry, and tools written in Go reject such a descriptor.
  */
-async function withMapEntries(definitions: PackageDefinition): Promise<PackageDefinition> {
+async function withMapEntries(packages: readonly PackageDefinition[]): Promise<PackageDefinition> {
   const { FileDescriptorProto } = (await import('protobufjs/ext/descriptor.js')).default
   // Reflection needs only the list of file descriptors. Every message definition has the same list, so take the first.
-  const message = Object.values(definitions).find((one) => 'fileDescriptorProtos' in one) as MessageTypeDefinition<
-    object,
-    object
-  >
-  const fileDescriptorProtos = message.fileDescriptorProtos.map((bytes) => {
+  const messages = packages.map(
+    (definitions) =>
+      Object.values(definitions).find((one) => 'fileDescriptorProtos' in one) as MessageTypeDefinition<object, object>
+  )
+  const files = messages.flatMap((message) => message.fileDescriptorProtos)
+  const fileDescriptorProtos = files.map((bytes) => {
     const file = FileDescriptorProto.decode(bytes) as { readonly messageType?: ReflectionMessage[] | null }
     for (const { field, nestedType } of file.messageType ?? []) {
       for (const entry of nestedType ?? []) {
@@ -112,7 +113,7 @@ async function withMapEntries(definitions: PackageDefinition): Promise<PackageDe
     }
     return Buffer.from(FileDescriptorProto.encode(file).finish())
   })
-  return { files: { ...message, fileDescriptorProtos } }
+  return { files: { ...messages[0]!, fileDescriptorProtos } }
 }
 
 serveThread(import.meta.url, () => ({ reflect: handleRequest }))

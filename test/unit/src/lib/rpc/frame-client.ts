@@ -8,7 +8,7 @@ import { parseAddress } from '../../../../../src/lib/base/address.ts'
 import { noop } from '../../../../../src/lib/base/async.ts'
 
 export const DEFAULT_WINDOW = 65_535
-const TYPE = { data: 0, headers: 1, reset: 3, settings: 4, ping: 6, goaway: 7, windowUpdate: 8 }
+const TYPE = { data: 0, headers: 1, reset: 3, settings: 4, ping: 6, windowUpdate: 8 }
 const ACK = 1
 const END_STREAM = 1
 const END_HEADERS = 4
@@ -33,8 +33,6 @@ export class FrameClient {
   /** While true, the client neither applies nor acknowledges settings. */
   ignoresSettings = false
   ignoresPings = false
-  /** The error code of each GOAWAY frame. */
-  readonly goaways: number[] = []
   readonly #uploads = new Map<number, Upload>()
   readonly #events = new EventEmitter()
   #input: Buffer = Buffer.alloc(0)
@@ -71,6 +69,10 @@ export class FrameClient {
     const upload = this.#uploads.get(id)!
     upload.unsent = Buffer.concat([upload.unsent, Buffer.of(0), uint32(message.length), message])
     upload.ends = ends
+  }
+
+  reset(id: number, code: number): void {
+    this.#send(TYPE.reset, 0, id, uint32(code))
   }
 
   /** Sends as much as the windows allow. */
@@ -126,7 +128,7 @@ export class FrameClient {
     } else if (type === TYPE.ping) {
       if (isAck) this.#events.emit('pong')
       else if (!this.ignoresPings) this.#send(TYPE.ping, ACK, 0, payload)
-    } else if (type === TYPE.goaway) this.goaways.push(payload.readUInt32BE(4))
+    }
   }
 }
 
