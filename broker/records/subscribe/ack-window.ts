@@ -47,12 +47,16 @@ export class AckWindow {
   get isFull(): boolean {
     const held = Math.max(this.#records, this.#sent.length)
     if (this.#pace === undefined) return held >= FIXED.responses * this.#maxRecords || this.#bytes >= FIXED.bytes
-    return held >= this.#pace.recordsMax || this.#bytes >= PACED.bytes || this.#sent.length >= PACED_RESPONSES_MAX
+    return held >= this.#pacedRecordsMax || this.#bytes >= PACED.bytes || this.#sent.length >= PACED_RESPONSES_MAX
   }
 
   /** The most records that the next response may have. */
   get responseRecordsMax(): number {
-    return Math.min(this.#maxRecords, Math.ceil((this.#pace?.recordsMax ?? Infinity) / PACED.responses))
+    return Math.min(this.#maxRecords, Math.ceil(this.#pacedRecordsMax / PACED.responses))
+  }
+
+  get #pacedRecordsMax(): number {
+    return this.#pace?.recordsMax(this.#sent.length === 0 ? 0 : this.#clock.monotonicMs() - this.#startedMs) ?? Infinity
   }
 
   add(response: SentResponse): void {

@@ -11,8 +11,12 @@ export class Pace {
   #busyMs = 0
   #records = 0
 
-  /** The number of records that the subscriber may hold. It starts at 1, and at most doubles with each round trip. */
-  get recordsMax(): number {
+  /**
+   * Returns the number of records that the subscriber may hold, when it has worked for `runningMs` since its last ack.
+   * It starts at 1, and at most doubles with each round trip.
+   */
+  recordsMax(runningMs: number): number {
+    this.#expire(runningMs)
     return this.#records + 1
   }
 
@@ -21,7 +25,11 @@ export class Pace {
     this.#samples.push({ startMs: this.#busyMs, records })
     this.#records += records
     this.#busyMs += elapsedMs
-    while ((this.#samples.peek()?.startMs ?? Infinity) < this.#busyMs - HORIZON_MS) {
+    this.#expire(0)
+  }
+
+  #expire(runningMs: number): void {
+    while ((this.#samples.peek()?.startMs ?? Infinity) < this.#busyMs + runningMs - HORIZON_MS) {
       this.#records -= this.#samples.shift()!.records
     }
   }

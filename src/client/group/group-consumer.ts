@@ -146,6 +146,7 @@ export class WeirGroupConsumer implements GroupConsumer {
   }
 
   #chunkMember(): ChunkMember {
+    let released: Promise<void> | undefined
     return {
       watch: (events) => {
         this.#chunkEvents = events
@@ -157,12 +158,15 @@ export class WeirGroupConsumer implements GroupConsumer {
       acknowledge: (partition, offset) => this.#offsets.markProcessedBefore(partition, offset),
       commit: () => this.#offsets.commit(),
       rewind: () => this.#offsets.rewindUnprocessed(),
-      release: (memberId) => releaseMember(this.#cluster, this.#reader.lifetime, this.#settings.join, memberId),
+      release: (memberId) => {
+        released = releaseMember(this.#cluster, this.#reader.lifetime, this.#settings.join, memberId)
+      },
       hold: async (clientId, rebalanceTimeoutMs) => {
         await this.#offsets.commit()
         await this.#membership.detach({ clientId, rebalanceTimeoutMs })
       },
       leave: async () => {
+        await released
         await this.close()
         if (this.#reader.failure !== undefined) throw this.#reader.failure
       }

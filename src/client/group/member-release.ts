@@ -6,13 +6,13 @@ import type { ClusterClient } from '../cluster/cluster-client.ts'
 import { Lifetime } from '../lifetime.ts'
 import { GroupMembership } from './group-membership.ts'
 
-/** Rejoins as the member, and leaves. It retries in the background until it succeeds or `within` ends. */
+/** Rejoins as the member, and leaves. It retries until it succeeds or `within` ends, and never rejects. */
 export function releaseMember(
   cluster: ClusterClient,
   within: Lifetime,
   join: Omit<JoinGroup, 'memberId' | 'partitions'>,
   memberId: string
-): void {
+): Promise<void> {
   const lifetime = new Lifetime(cluster.ports.clock, cluster.ports.timers)
   const end = () => lifetime.end('member')
   lifetime.onEnd(within.onEnd(end))
@@ -25,4 +25,5 @@ export function releaseMember(
     failed: end
   }
   const membership: GroupMembership = new GroupMembership(cluster, lifetime, join, events, memberId)
+  return new Promise((resolve) => lifetime.onEnd(() => resolve()))
 }

@@ -2,8 +2,9 @@
 
 import { expect } from 'chai'
 
+import { numbered, produce } from './scenario-records.ts'
 import type { SimNode } from './sim-node.ts'
-import { GROUP, groupScenario, RECOMMENDED, type GroupScenario } from './subscribe-fixture.ts'
+import { GROUP, groupScenario, RECOMMENDED, TOPIC, type GroupScenario } from './subscribe-fixture.ts'
 
 const DRAIN_TIMEOUT_MS = 5_000
 
@@ -43,6 +44,18 @@ describe('a slow member of Subscribe', () => {
         expect(member.heldCount).to.be.within(expected * 0.5, expected * 1.3)
       }))
   }
+
+  it('gets no more records while one takes long, although it was fast before', () =>
+    groupScenario(15, 1_000, async ({ join, weir, world }) => {
+      const member = join('a', { broker: 1, handlerMs: 0, paced: true })
+      await world.until(() => member.appliedCount === 2_000, 10_000)
+      member.handlerMs = 60_000
+      await produce(weir, TOPIC, ['slow'])
+      await world.sleep(3_000)
+      await produce(weir, TOPIC, numbered('later', 500))
+      await world.sleep(1_000)
+      expect(member.heldCount).to.equal(1)
+    }))
 
   it('gives a new member work within 5 s', () =>
     groupScenario(2, 3_000, async ({ applied, join, overtaken, world }) => {
@@ -161,6 +174,20 @@ describe('a planned restart', () => {
       expect(other.appliedCount).to.equal(0)
       await world.sleep(10_000)
       expect(other.appliedCount).to.equal(200)
+    }))
+
+  it('releases a held member through a stream that is closed at once', () =>
+    groupScenario(16, 100, async (scenario) => {
+      const { cluster, join, weir, world } = scenario
+      join('a', { broker: 1, handlerMs: 600_000, reconnects: false, ...RECOMMENDED })
+      await world.sleep(5_000)
+      await stop(scenario, cluster.node('b1'))
+      const previousMemberId = (await weir.admin.describeGroup(GROUP)).members[0]!.memberId
+      const exiting = join('a', { broker: 2, handlerMs: 0, reconnects: false, previousMemberId })
+      exiting.stream.end()
+      await world.until(() => exiting.ends.length > 0, 5_000)
+      await world.sleep(500)
+      expect([exiting.ends, await clientIds(scenario)]).to.deep.equal([['OK'], []])
     }))
 
   it('ends within its timeout although a member never acknowledges, and holds nothing for it', () =>
