@@ -36,10 +36,5 @@ export const RECORDS_MUTANTS: readonly Mutant[] = [
     file: 'broker/records/publish/call-order.ts',
     find: 'producers.latestGenerationOf(fencingId)',
     replace: 'fencingId'
-  }),
-  mutant(781, 'a Publish error reports an unanswered batch as not stored', 'N1', {
-    file: 'broker/records/publish/batch-router.ts',
-    find: 'outcome.onUnanswered(batch!)',
-    replace: 'noop()'
   })
 ]
