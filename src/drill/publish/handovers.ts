@@ -40,6 +40,7 @@ export class Handovers {
   /** The highest applied offset of each partition. */
   readonly #highest = new Map<number, number>()
   #nextRecordMs = SLOW_RECORD_MS
+  #step = ''
 
   constructor(options: HandoverOptions, topic: string, steps: DrillSteps) {
     this.#options = options
@@ -58,15 +59,15 @@ export class Handovers {
     const slow = await this.#join('slow', distantClient, () => this.#processSlowly())
 
     await this.#untilBusy(slow)
-    await this.#restart(slow.entryBroker!)
+    await this.#restart(slow.entryBroker!, 'the entry broker')
 
     await this.#untilBusy(slow)
     this.#nextRecordMs = LONG_RECORD_MS
     await this.#steps.until('the slow member to start a long record', () => this.#nextRecordMs !== LONG_RECORD_MS)
-    await this.#restart(slow.entryBroker!)
+    await this.#restart(slow.entryBroker!, 'the entry broker during a long record')
 
     await this.#untilBusy(slow)
-    await this.#restart((await weir.admin.describeGroup(GROUP)).coordinator)
+    await this.#restart((await weir.admin.describeGroup(GROUP)).coordinator, 'the coordinator')
 
     await this.#untilBusy(slow)
     const joinMs = clock.monotonicMs()
@@ -87,13 +88,14 @@ export class Handovers {
 
   /** Resolves when the new member has applied a record. It applies each record after `work`. */
   async #join(name: string, client: RecordsClient, work?: () => Promise<void>): Promise<PacedMember> {
+    this.#step = `the ${name} member joined`
     const member = new PacedMember({
       ...this.#options,
       client,
       open: { topics: [this.#topic], group: GROUP, clientId: `drill-${name}` },
       handle: async (record) => {
         await work?.()
-        this.history.applied.push(record)
+        this.history.applied.push({ ...record, step: this.#step })
         this.#highest.set(record.partition, Math.max(record.offset, this.#highest.get(record.partition) ?? -1))
       }
     })
@@ -104,13 +106,15 @@ export class Handovers {
   }
 
   async #leave(member: PacedMember): Promise<void> {
+    this.#step = 'a member left'
     member.leave()
     await this.#steps.until('a member to leave its group', () => member.hasLeft)
     this.#members.delete(member)
     if (this.#members.size > 0) this.history.rebalances++
   }
 
-  async #restart(brokerId: number): Promise<void> {
+  async #restart(brokerId: number, role: string): Promise<void> {
+    this.#step = `the restart of ${role} (broker ${brokerId})`
     await this.#steps.restart(brokerId)
     this.history.restarts++
   }

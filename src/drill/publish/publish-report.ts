@@ -43,10 +43,15 @@ export interface PublishHistory {
   readonly failure: string | undefined
 }
 
+interface AppliedRecord extends PlacedRecord {
+  /** The latest restart or rebalance that had begun, worded to follow "after". */
+  readonly step: string
+}
+
 /** What the group of the slow member has done. Only planned restarts and rebalances affect it. */
 export interface HandoverHistory {
   /** The records of all members, in the order in which their handlers finished. */
-  readonly applied: PlacedRecord[]
+  readonly applied: AppliedRecord[]
   restarts: number
   rebalances: number
   /** For each added member, the time until it had its share of the partitions. */
@@ -96,6 +101,8 @@ export function publishReport(
   const reasons = PUBLISH_VIOLATIONS.flatMap(([key, text]) =>
     violations[key] > 0 ? [`${violations[key]} ${text}`] : []
   )
+  const staleSteps = new Set(findStale(handovers.applied).map(({ step }) => step))
+  if (staleSteps.size > 0) reasons.push(`key order broke after ${[...staleSteps].join(', and after ')}`)
   if (failure !== undefined) reasons.unshift(failure)
   else if (!outages.some(({ hasRetriedCall }) => hasRetriedCall))
     reasons.push('the retry policy completed no interrupted call')
@@ -146,20 +153,19 @@ function findViolations({
     missedByGroup: countMissing(stored, receivedByGroup),
     missedWithoutGroup: countMissing(stored, receivedWithoutGroup),
     repeatedWithoutGroup: countRegressions(receivedWithoutGroup.map(({ offset, partition }) => [partition, offset])),
-    staleAfterHandover: countStale(applied),
+    staleAfterHandover: findStale(applied).length,
     missedInHandover: countSkipped(stored, applied)
   }
 }
 
 /** A repeat of a key's newest record is not stale, because it leaves the key's state unchanged. */
-function countStale(applied: readonly PlacedRecord[]): number {
+function findStale(applied: readonly AppliedRecord[]): readonly AppliedRecord[] {
   const newest = new Map<string, number>()
-  let stale = 0
-  for (const { key, offset } of applied) {
-    if (offset < (newest.get(key) ?? -1)) stale++
-    else newest.set(key, offset)
-  }
-  return stale
+  return applied.filter(({ key, offset }) => {
+    const isStale = offset < (newest.get(key) ?? -1)
+    if (!isStale) newest.set(key, offset)
+    return isStale
+  })
 }
 
 /** The group leaves before the publishers stop, so only the gaps before each partition's last record count. */

@@ -18,7 +18,12 @@ describe('the verdict of the publish drill', () => {
   const counts = { calls: 2, retriedCalls: 1, incompleteCalls: {} }
   const outage = { unavailableMs: script.limitMs, catchUpMs: 0, hasRetriedCall: true, hasReopenedStream: true }
   const applying = (...applied: PlacedRecord[]) => ({
-    handovers: { applied, restarts: 1, rebalances: 1, joinsMs: [1] }
+    handovers: {
+      applied: applied.map((record, index) => ({ ...record, step: `step ${index}` })),
+      restarts: 1,
+      rebalances: 1,
+      joinsMs: [1]
+    }
   })
   const reportOf = ({ stored = [a, b], ...changes }: Partial<PublishHistory>) =>
     publishReport(
@@ -64,7 +69,13 @@ describe('the verdict of the publish drill', () => {
     '1 missed by the group': { receivedByGroup: [b, b] },
     '1 missed without a group': { receivedWithoutGroup: [a, at(1, 'changed')] },
     '2 repeated or reordered without a group': { receivedWithoutGroup: [b, a, b] },
-    '2 applied after a newer record of their key': applying(a, b, a, a, b),
+    '2 applied after a newer record of their key; key order broke after step 2, and after step 3': applying(
+      a,
+      b,
+      a,
+      a,
+      b
+    ),
     '1 skipped in a handover': applying(b),
     'the retry policy completed no interrupted call': { outages: [{ ...outage, hasRetriedCall: false }] },
     'no kill interrupted a stream': { outages: [{ ...outage, hasReopenedStream: false }] },
