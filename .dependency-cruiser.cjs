@@ -237,7 +237,7 @@ module.exports = {
     only(
       'broker/records/',
       'broker/(replica|cluster)/',
-      'broker/log/producer/producer-state[.]ts$',
+      'broker/log/producer/producer-(generations|state)[.]ts$',
       ports,
       consumer,
       'src/lib/(access|base|records|metadata|rpc)/'

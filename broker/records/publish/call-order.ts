@@ -3,10 +3,12 @@
 
 import { fault, type Fault } from '../../../src/lib/base/error-code.ts'
 import { producerEpoch } from '../../../src/lib/records/batch.ts'
-import type { LogProducers } from '../../log/log-producers.ts'
 import { isLaterGeneration, nextGeneration } from '../../log/producer/producer-generations.ts'
 import type { LookupDependencies } from '../../replica/lookup.ts'
+import type { Partition } from '../../replica/partition.ts'
 import { EPOCH_MAX, type CallNumber } from './producer-token.ts'
+
+type LogProducers = Partition['log']['producers']
 
 export function nextCall({ epoch, firstProducerId }: CallNumber): CallNumber {
   return epoch < EPOCH_MAX
