@@ -4,9 +4,11 @@ import { QuotaWaits } from '../../src/lib/access/quota-waits.ts'
 import type { MemoryBudget } from '../../src/lib/base/memory/memory-budget.ts'
 import { TaskQueue } from '../../src/lib/base/task-queue.ts'
 import type { BrokerConfig } from '../../src/lib/config/keys.ts'
+import { OFFSETS_TOPIC } from '../../src/lib/metadata/topic-name.ts'
 import { stream, unary, type Handler, type Ports } from '../../src/lib/ports.ts'
 import { methods, withIndexedRecords } from '../../src/lib/rpc/protos.ts'
 import { MetadataBarrier } from '../cluster/metadata-barrier.ts'
+import { coordinatorPartition } from '../coordinator/coordinator-location.ts'
 import { serveForwardedAppends } from '../records/publish/leader-append.ts'
 import { Publisher } from '../records/publish/publisher.ts'
 import { Subscriptions } from '../records/subscribe/subscriptions.ts'
@@ -69,6 +71,7 @@ export function createRecordsService(
     recompress: replicas.recompress,
     openFilesMax: disk.openFilesMax(),
     streamsMax: config['grpc.max.concurrent.streams'],
+    coordinatorOf: (group) => coordinatorPartition(image(), OFFSETS_TOPIC, group)?.leader ?? -1,
     dialsWithTls: config['tls.mode'] === 'used' || config['tls.mode'] === 'required'
   })
   metadata.subscribe((_delta, previous, next) => Promise.resolve(subscriptions.metadataChanged(previous, next)))

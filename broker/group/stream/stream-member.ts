@@ -15,6 +15,7 @@ import {
 } from '../../../src/lib/base/error-code.ts'
 import { pacer, sortedNames } from '../../../src/lib/base/pacer.ts'
 import { hostOf, type Principal } from '../../../src/lib/base/principal.ts'
+import { HELD_CLIENT_ID_PREFIX } from '../../../src/lib/base/records-service.ts'
 import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
 import { checkTopicLengths } from '../../../src/lib/metadata/topic-name.ts'
 import type { Caller, Clock, Timers } from '../../../src/lib/ports.ts'
@@ -143,6 +144,8 @@ export class StreamMember {
   }
 
   leave(): void {
+    // A held member must outlive its stream, and the cancellation of a stream can arrive as a half-close.
+    if (this.#client.clientId.startsWith(HELD_CLIENT_ID_PREFIX)) return this.#close(undefined)
     if (this.#state === 'joined') this.#state = 'leaving'
     this.#wakeUp.resolve()
   }

@@ -108,8 +108,15 @@ export class Subscription {
     const timedOut = () => weirError('REQUEST_TIMED_OUT', `the acks were not committed within ${timeoutMs} ms`)
     const left = this.#isHeld ? member.hold() : member.leave(this.#failure)
     await withTimeout(this.#subscriber.boundary, left, timeoutMs, timedOut).catch((error: unknown) => {
+      const cause = this.#failure
       this.#fail(error)
       member.reportLoss()
+      const { clientId, group } = this.#options
+      const reason = (error as WeirError).message
+      this.#deps.logger.warn('subscription ended without its final commit or handover', { group, clientId, reason })
+      if (cause === undefined) return
+      const message = `${cause.message}; the handover failed, so acknowledged records may be redelivered`
+      this.#failure = { ...cause, message }
     })
   }
 

@@ -9,11 +9,9 @@ import { hostOf, type Principal } from '../../../src/lib/base/principal.ts'
 import { SUBSCRIBER_SESSION_TIMEOUT_MS } from '../../../src/lib/base/records-service.ts'
 import { ErrorBoundary, INTERNAL_ERROR, type BoundaryDependencies } from '../../../src/lib/error-boundary.ts'
 import { topicByName, type MetadataImage } from '../../../src/lib/metadata/image.ts'
-import { OFFSETS_TOPIC } from '../../../src/lib/metadata/topic-name.ts'
 import type { Caller, Network, Peer, Random, Timer } from '../../../src/lib/ports.ts'
 import type { SubscribeOpen } from '../../../src/lib/rpc/messages.ts'
 import { methods } from '../../../src/lib/rpc/protos.ts'
-import { coordinatorPartition } from '../../coordinator/coordinator-location.ts'
 import {
   checkConnected,
   checkExists,
@@ -58,6 +56,8 @@ export interface SubscriptionsDependencies
   readonly streamsMax: number
   /** True if this broker presents its certificate, with which an undelegated call would have every permission. */
   readonly dialsWithTls: boolean
+  /** Returns the id of the group's coordinator in this broker's metadata, or -1. */
+  coordinatorOf(group: string): number
 }
 
 interface ActiveSubscription {
@@ -272,8 +272,7 @@ export class Subscriptions {
   /** Returns undefined if there is no coordinator, or this broker's metadata may be stale. */
   #coordinatorAddress(group: string): string | undefined {
     if (this.#deps.readiness().state === 'disconnected') return undefined
-    const image = this.#deps.image()
-    return image.brokers.get(coordinatorPartition(image, OFFSETS_TOPIC, group)?.leader ?? -1)?.address
+    return this.#deps.image().brokers.get(this.#deps.coordinatorOf(group))?.address
   }
 
   #checkLastingDisconnection(): Fault | undefined {

@@ -2,6 +2,8 @@
 
 import { expect } from 'chai'
 
+import { noop } from '../../../src/lib/base/async.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
 import { numbered, produce } from './scenario-records.ts'
 import type { SimNode } from './sim-node.ts'
 import { GROUP, groupScenario, RECOMMENDED, TOPIC, type GroupScenario } from './subscribe-fixture.ts'
@@ -188,6 +190,34 @@ describe('a planned restart', () => {
       await world.until(() => exiting.ends.length > 0, 5_000)
       await world.sleep(500)
       expect([exiting.ends, await clientIds(scenario)]).to.deep.equal([['OK'], []])
+    }))
+
+  it('keeps a held member whose stream is half-closed, as a cancellation can be', () =>
+    groupScenario(17, 1, async (scenario) => {
+      const { cluster, join, weir, world } = scenario
+      join('a', { broker: 1, handlerMs: 0 })
+      await world.sleep(3_000)
+      const { address } = cluster.node(`b${(await weir.admin.describeGroup(GROUP)).coordinator}`)
+      const stream = cluster.clientPorts('entry').network.dial(address).open(methods.groups.join)
+      stream.handle({ message: () => stream.end(), close: noop })
+      const unset = { topicRegex: '', memberId: '', partitions: [], instanceId: '', rack: '' }
+      stream.send({
+        join: { ...unset, group: GROUP, topics: [TOPIC], clientId: 'weir~held-b', rebalanceTimeoutMs: 9_000 }
+      })
+      await world.sleep(8_000)
+      expect(await clientIds(scenario)).to.include('weir~held-b')
+      await world.sleep(2_000)
+      expect(await clientIds(scenario)).to.deep.equal(['weir~subscribe-a'])
+    }))
+
+  it('says so if the final commit fails', () =>
+    groupScenario(18, 1_000, async (scenario) => {
+      const { cluster, join, world } = scenario
+      const member = join('a', { broker: 1, handlerMs: 100, reconnects: false, paced: true })
+      await world.sleep(5_000)
+      cluster.split(['b1'], ['b2', 'b3'])
+      await stop(scenario, cluster.node('b1'))
+      expect(member.ends.join()).to.include('acknowledged records may be redelivered')
     }))
 
   it('ends within its timeout although a member never acknowledges, and holds nothing for it', () =>
