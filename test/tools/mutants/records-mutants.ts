@@ -32,6 +32,11 @@ export const RECORDS_MUTANTS: readonly Mutant[] = [
     find: 'this.#lease?.release() }',
     replace: '}'
   }),
+  mutant(764, 'a discard commits the skipped records', 'N6, W4', {
+    file: 'broker/records/subscribe/subscriber-member.ts',
+    find: 'this.window.acknowledge(ack)',
+    replace: 'this.window.acknowledge(Math.max(ack, discard))'
+  }),
   mutant(780, 'the producer ids that follow the last epoch do not fence an abandoned call', 'N2', {
     file: 'broker/records/publish/call-order.ts',
     find: 'producers.latestGenerationOf(fencingId)',

@@ -89,8 +89,8 @@ const EXEMPTIONS = [
 ] as const
 export type Exemption = (typeof EXEMPTIONS)[number]
 
-/** The states that only a swarm seed with a mirror or a bucket can reach. */
-type SwarmState = `${'mirror' | 'bucket' | 'failback'}: ${string}`
+/** The states that only some kinds of swarm seeds can reach. */
+type SwarmState = `${'mirror' | 'bucket' | 'failback' | 'handover'}: ${string}`
 
 const RARE_STATES = [...LOGGED, ...OBSERVED, ...EXEMPTIONS] as const
 export type RareState = (typeof RARE_STATES)[number]

@@ -43,7 +43,17 @@ export class GroupCommits {
 
   /** Reports a new stream. Returns the function that checks each of its responses. */
   opening(): (delivery: Delivery) => void {
+    return this.#follow(new Map(this.#committed))
+  }
+
+  /** Like `opening`, for a stream that returns to its acknowledged positions after a discard. */
+  discarding(): (delivery: Delivery) => void {
     const positions = new Map(this.#committed)
+    for (const log of positions.keys()) raise(positions, log, this.#acknowledged.get(log) ?? 0)
+    return this.#follow(positions)
+  }
+
+  #follow(positions: Offsets): (delivery: Delivery) => void {
     return (delivery) => {
       const { log, nextOffset } = delivery
       // Other members may have read the partition between two responses.

@@ -4,6 +4,7 @@ import { expect } from 'chai'
 
 import { CommittedLog } from './committed-log.ts'
 import { PublishHistory } from './publish-history.ts'
+import { StreamAssignment } from './stream-assignment.ts'
 import { findGap, GroupCommits, type Delivery } from './subscription-history.ts'
 
 /** Kafka's murmur2 of this key is even. */
@@ -73,4 +74,48 @@ describe('subscription checkers', () => {
     commits.confirmed(delivery(1))
     expect(rules).to.deep.equal(['N5', 'N6', 'N7'])
   })
+
+  it('detect discarded records that are not delivered again, or are committed', () => {
+    const rules: string[] = []
+    const commits = new GroupCommits(false, (what) => rules.push(what.slice(0, 2)))
+    commits.committing(log, 2)()
+    commits.opening()(delivery(2))
+    commits.discarding()(delivery(2))
+    expect(rules).to.deep.equal([])
+    commits.discarding()(delivery(3))
+    commits.committing(log, 3)
+    expect(rules).to.deep.equal(['N5', 'N6'])
+  })
+})
+
+describe('StreamAssignment', () => {
+  /** `+0` assigns partition 0, `-0` revokes it, `!0` loses it, `r0` has its records, and `ack` answers everything. */
+  function problemsOf(history: string): string {
+    const checker = new StreamAssignment()
+    const problems = history.split(' ').map((step, at) => {
+      if (step === 'ack') {
+        checker.answered(at)
+        return undefined
+      }
+      const own = { topic: 't', partition: Number(step[1]) }
+      const list = (sign: string) => (step[0] === sign ? [own] : [])
+      const assignment = { memberId: 'm', assigned: list('+'), revoked: list('-'), lost: list('!') }
+      return checker.check({ number: at + 1, ...own, ...(step[0] !== 'r' && { assignment }) })
+    })
+    return problems.filter(Boolean).join()
+  }
+
+  for (const [history, expected] of [
+    ['+0 +1 r0 -0 ack r1 !1', /^$/],
+    ['+0 r1', /not assigned/],
+    ['+0 -0 ack r0', /not assigned/],
+    ['+0 +1 -0 r1', /before its ack/],
+    ['+0 +0', /again/],
+    ['+0 -1', /revokes t-1/],
+    ['+0 +1 !0', /t-1 as lost/],
+    ['+0 !0 r0', /follows the loss/],
+    ['?0', /exactly one list/]
+  ] as const) {
+    it(`judges ${history}`, () => expect(problemsOf(history)).to.match(expected))
+  }
 })

@@ -8,7 +8,8 @@ import { SwarmMember } from '../kafka-readers.ts'
 import { runSdkMember } from '../sdk-programs.ts'
 import { pick } from '../swarm-plan.ts'
 import type { Swarm } from '../swarm.ts'
-import { Subscription, type Received } from './subscription.ts'
+import { runGroupSubscriber } from './group-subscriber.ts'
+import { Subscription } from './subscription.ts'
 import { ThinClient } from './thin-client.ts'
 
 const GROUP = 'thin'
@@ -34,7 +35,7 @@ export async function subscribeAlone(swarm: Swarm): Promise<void> {
       for (const record of records) reading.see(record)
       positions.set(log, nextOffset)
     })
-    if (client.isOnceIn(2)) subscription.stream.end()
+    if (client.isOnceIn(2)) subscription.halfClose()
     while (await subscription.wait());
     const deleted = () => [...positions].filter(([log, offset]) => offset < log.startOffset)
     const end = await subscription.close(({ name }) => name === 'OFFSET_OUT_OF_RANGE' && deleted().length > 0)
@@ -55,44 +56,12 @@ export async function subscribeInGroup(swarm: Swarm): Promise<void> {
   // A `GroupHistory` is valid only if it sees the requests of all members.
   const history = new GroupHistory(() => undefined)
   await Promise.all([
-    ...['subscriber1', 'subscriber2'].map((name) => runMember(new ThinClient(swarm, name), reading, commits)),
+    ...['subscriber1', 'subscriber2'].map((name) =>
+      runGroupSubscriber(new ThinClient(swarm, name), { groupId: GROUP, reading, commits })
+    ),
     hasSdkMember ? runSdkMember(swarm, 'thin-sdk', { groupId: GROUP, delivery, reading }) : undefined,
     protocol && new SwarmMember(swarm, 'thin-kafka', { groupId: GROUP, protocol, history, reading }).run()
   ])
-}
-
-/** A record counts as read only when it is acknowledged, so the group must receive all others again. */
-async function runMember(client: ThinClient, reading: ReaderChecker, commits: GroupCommits): Promise<void> {
-  const { random, swarm } = client
-  while (!swarm.isStopping) {
-    const responses: Received[] = []
-    const check = commits.opening()
-    const subscription = new Subscription(client, { group: GROUP }, (response) => {
-      check(response)
-      responses.push(response)
-    })
-    let ack = 0
-    const acknowledge = () => {
-      const due = responses.slice(ack)
-      if (due.length === 0) return
-      for (const response of client.isOnceIn(3) ? due.slice(0, 1 + random.below(due.length)) : due) {
-        for (const record of response.records) reading.see(record)
-        commits.acknowledged(response)
-        ack = response.number
-      }
-      client.trace(`acknowledges ${ack}`)
-      subscription.stream.send({ open: null, ack })
-    }
-    while (await subscription.wait()) acknowledge()
-    if (random.below(2) === 0) acknowledge()
-    const isLeaving = random.below(2) === 0
-    if (isLeaving) await subscription.leave()
-    if (subscription.isOk) {
-      if (!isLeaving) swarm.fail('N4: a stream without an end has ended with OK')
-      for (const response of responses.slice(0, ack)) commits.confirmed(response)
-    }
-    await subscription.close()
-  }
 }
 
 /** Checks each commit of the group when it reaches a broker. */
