@@ -5,6 +5,7 @@ import { COORDINATOR_MUTANTS } from './coordinator-mutants.ts'
 import { DIFFERENTIAL_MUTANTS } from './differential-mutants.ts'
 import { DISK_FAULT_MUTANTS } from './disk-fault-mutants.ts'
 import { FUZZ_MUTANTS } from './fuzz-mutants.ts'
+import { HANDOVER_MUTANTS } from './handover-mutants.ts'
 import { HOLD_MUTANTS } from './hold-mutants.ts'
 import { JOURNAL_MUTANTS } from './journal-mutants.ts'
 import { MEMBERSHIP_MUTANTS } from './membership-mutants.ts'
@@ -541,6 +542,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...BUCKET_MUTANTS,
   ...SCHEMA_MUTANTS,
   ...RECORDS_MUTANTS,
+  ...HANDOVER_MUTANTS,
   ...FUZZ_MUTANTS,
   ...DIFFERENTIAL_MUTANTS,
   ...COORDINATOR_MUTANTS

@@ -7,7 +7,7 @@ interface Link {
   readonly from: string
   readonly to: string
   /** The typical latency of the link. */
-  readonly baseMs: number
+  baseMs: number
   slowMs: number
   cuts: number
 }
@@ -62,6 +62,12 @@ export class Links {
   /** Adds up to `ms` to the latency of each packet. Pass 0 to restore the normal latency. */
   slow(from: string, to: string, ms: number): void {
     this.#link(from, to).slowMs = ms
+  }
+
+  /** Sets the typical latency between two hosts, in both directions. */
+  setDistance(one: string, other: string, baseMs: number): void {
+    this.#link(one, other).baseMs = baseMs
+    this.#link(other, one).baseMs = baseMs
   }
 
   healAll(): void {

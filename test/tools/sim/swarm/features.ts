@@ -83,8 +83,8 @@ export function holdLabel(name: HoldCase): string {
 
 /** Rare events in the life of a queue, which can be forced like features. */
 const DIRECTED = ['lost jobs', 'lost queue state', 'lost letters', 'abandoned queue', 'holds off'] as const
-/** A failback seed has clusters and clients of its own, so it is not part of the table. */
-const FORCIBLE = [...FEATURES, ...DIRECTED, 'failback'] as const
+/** Failback and handover seeds have clusters and clients of their own, so they are not part of the table. */
+const FORCIBLE = [...FEATURES, ...DIRECTED, 'failback', 'handovers'] as const
 
 /** The features that are enabled (true) or disabled (false) regardless of the seed. */
 export type ForcedFeatures = Readonly<Partial<Record<(typeof FORCIBLE)[number], boolean>>>
@@ -100,6 +100,7 @@ const LOG_FEATURES: readonly Feature[] = ['retention', 'trim', 'old transactions
 
 const PRESETS = new Map([
   ['only failback', ['failback']],
+  ['only handovers', ['handovers']],
   ['only tiering', only('tiering', [...LOG_FEATURES, 'moved replicas', 'absent replica', 'follower fetch'])],
   ['only bucket restore', only('bucket restore', [...LOG_FEATURES, 'tiering', 'compaction', 'SDK exactly-once'])],
   ['only undelete', only('undelete', [...LOG_FEATURES, 'classic group', 'SDK exactly-once', 'absent replica'])],

@@ -6,6 +6,8 @@ import { isInternalTopic } from '../../../../src/lib/metadata/coordinator-topic.
 import { codecByName } from '../../../../src/lib/records/compression.ts'
 import { findColocation, findMissingHostId } from '../checkers/host-placement.ts'
 import { DiskRecovery } from '../disk-recovery.ts'
+import { isHandoverSeed } from '../handover/handover-plan.ts'
+import { simulateHandover } from '../handover/simulate-handover.ts'
 import { Nemesis } from '../nemesis.ts'
 import { Script } from '../script.ts'
 import { expectSoon, findUnderReplicated, resumeAll, type SimReport, type SimulateOptions } from '../simulate.ts'
@@ -71,6 +73,7 @@ export async function simulateSwarm(seed: number, options: SwarmOptions = {}): P
   const script = new Script(seed, options.only, note)
   const forced = parseFeatures(options.features ?? '')
   const isFailback = isFailbackSeed(script, forced)
+  if (!isFailback && isHandoverSeed(script, forced)) return simulateHandover(world, script, options.totalMs)
   const plan = (isFailback ? drawFirstPlan : drawSwarmPlan)(seed, script, options.totalMs ?? 30_000, forced)
   const swarm = createSwarm(world, plan)
   const { cluster } = swarm
