@@ -63,7 +63,7 @@ TRIALS ?= 3
 WEIR := node dist/src/cli/main.js
 
 .PHONY: build test test-slow test-sample release-check e2e lint verify fix proto proto-check proto-breaking proto-builds demo bench bench-kafka bench-mirror profile cluster fuzz clean test-nodes drill-smoke interop \
-	interop-mirrors bad-network pack pack-test pack-test-all kafka-messages kafka-responses differential sim sim-shrink sim-raft sim-traffic mutants compat-sample docs \
+	interop-mirrors bad-network pack pack-test pack-test-all test-examples kafka-messages kafka-responses differential sim sim-shrink sim-raft sim-traffic mutants compat-sample docs \
 	drill-upgrade drill-disk-fault test-buckets test-console test-deploy test-kubernetes test-memory help coverage soak bench-tiering bench-schemas bench-grpc bench-clients schema-verdicts schema-contracts
 
 # Installs when node_modules is missing or older than the lock file.
@@ -338,6 +338,11 @@ pack-test: build
 # Like pack-test, but also from git and on Node 24, with four test runners, both module formats and TypeScript >= 5.7.
 pack-test-all: build $(firstword $(NODE_BINARIES))
 	@OTHER_NODE=$(abspath $(firstword $(NODE_BINARIES))) .ci/pack-test all
+
+# Tests the gRPC examples with slow handlers, restarts and HAProxy, which must be on the PATH. LANGUAGES=Python,Go selects
+# languages. SHORT=1 omits the tests with `@slow` in their title.
+test-examples: build
+	@$(MOCHA) $(if $(SHORT),--fgrep @slow --invert) 'dist/test/system/examples/slow-handlers/*.test.js'
 
 # Records the compatibility sample of a release. CHECKOUT is a built checkout of it. See test/system/compat/README.md.
 compat-sample: build

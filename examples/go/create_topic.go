@@ -5,13 +5,16 @@ import (
 	"fmt"
 	"time"
 
-	"google.golang.org/grpc"
-
 	weirv1 "example/weir/v1"
 )
 
 // createTopic creates a topic unless it exists.
-func createTopic(conn *grpc.ClientConn, topic string) error {
+func createTopic(address, topic string) error {
+	conn, err := connect(address)
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
 	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
 	defer cancel()
 	request := &weirv1.CreateTopicsRequest{Topics: []*weirv1.NewTopic{{Name: topic, Partitions: 6}}}

@@ -17,20 +17,16 @@ func main() {
 	if len(os.Args) < 4 {
 		log.Fatal(usage)
 	}
-	conn, err := connect(os.Args[2])
-	if err != nil {
-		log.Fatal(err)
-	}
-	defer conn.Close()
-	switch command, args := os.Args[1], os.Args[3:]; {
+	var err error
+	switch command, address, args := os.Args[1], os.Args[2], os.Args[3:]; {
 	case command == "create-topic" && len(args) == 1:
-		err = createTopic(conn, args[0])
+		err = createTopic(address, args[0])
 	case command == "publish" && len(args) > 2:
-		err = publish(conn, args[0], args[1], args[2:])
+		err = publish(address, args[0], args[1], args[2:])
 	case command == "subscribe" && len(args) == 2:
-		err = keepOpen(func() error { return subscribe(conn, args[0], args[1]) })
+		err = subscribe(address, args[0], args[1])
 	case command == "work" && len(args) == 2:
-		err = keepOpen(func() error { return work(conn, args[0], args[1]) })
+		err = work(address, args[0], args[1])
 	default:
 		log.Fatal(usage)
 	}

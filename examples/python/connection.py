@@ -1,12 +1,14 @@
 """Opens a channel with a retry policy. TLS_CA_FILE enables TLS, with which AUTH_USER and AUTH_PASSWORD are sent."""
-import base64, json, os, pathlib, sys, time
+import base64, json, os, pathlib
 import grpc
 
+# Proxies and libraries report a broken connection with any of these codes.
+TEMPORARY_CODES = ["UNAVAILABLE", "INTERNAL", "UNKNOWN", "CANCELLED"]
 SERVICE_CONFIG = {"methodConfig": [{
     "name": [{"service": "weir.v1.Records", "method": "Publish"}],
     "waitForReady": True,
     "retryPolicy": {"maxAttempts": 5, "initialBackoff": "0.5s", "maxBackoff": "5s", "backoffMultiplier": 2,
-                    "retryableStatusCodes": ["UNAVAILABLE"]},
+                    "retryableStatusCodes": TEMPORARY_CODES},
 }]}
 OPTIONS = [
     ("grpc.service_config", json.dumps(SERVICE_CONFIG)),
@@ -27,11 +29,3 @@ def connect(address):
         password = grpc.metadata_call_credentials(lambda _, send: send([("authorization", basic)], None))
         credentials = grpc.composite_channel_credentials(credentials, password)
     return grpc.secure_channel(address, credentials, OPTIONS)
-
-def wait_or_exit(error):
-    """Pauses before a broken stream is reopened, or exits if the error is permanent."""
-    # Proxies and libraries also report a broken connection as INTERNAL or UNKNOWN.
-    if error.code() not in (grpc.StatusCode.UNAVAILABLE, grpc.StatusCode.INTERNAL, grpc.StatusCode.UNKNOWN):
-        sys.exit(f"{error.code().name}: {error.details()}")
-    print("reconnecting:", error.details(), file=sys.stderr)
-    time.sleep(1)

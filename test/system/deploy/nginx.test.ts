@@ -1,4 +1,4 @@
-// Calls a cluster with grpcurl through nginx, which has the configuration of the gRPC guide or of the compose file.
+// Calls a cluster with grpcurl through nginx, which has the configuration of the manual or of the compose file.
 
 import { expect } from 'chai'
 import { mkdirSync, writeFileSync } from 'node:fs'
@@ -55,7 +55,7 @@ describe('gRPC through nginx', () => {
   async function startRecipe(topic: string): Promise<void> {
     await fixture.weir.admin.createTopic({ name: topic, partitions: 3 })
     const addresses = [address, ...fixture.cluster.bootstrap]
-    const [recipe] = codeBlocks(read('docs/grpc.md'), 'nginx')
+    const [recipe] = codeBlocks(read('docs/grpc-proxies.md'), 'nginx')
     const http = recipe!.replaceAll(/127\.0\.0\.1:720(\d)/g, (_, index: string) => addresses[Number(index)]!)
     await startNginx(`daemon off; pid nginx.pid; error_log stderr crit; events {} http { access_log off; ${http} }`)
   }

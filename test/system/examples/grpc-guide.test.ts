@@ -2,36 +2,20 @@
 // .ci/pack-test sets PROJECT_DIR to the directory in which it has installed the package, and selects the LANGUAGES.
 
 import { expect } from 'chai'
-import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
+import { symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-import { shellWord } from '../../../src/lib/base/shell-word.ts'
 import type { LocalCluster, LocalClusterOptions } from '../../../src/cli/local/local-cluster.ts'
 import { connect } from '../../../src/client/index.ts'
 import { until } from '../../support/ledger.ts'
 import { scratch } from '../../support/scratch.ts'
 import { codeBlocks } from '../docs/markdown.ts'
 import { read } from '../docs/pages.ts'
-import { installPython } from '../interop/installed.ts'
+import { commandBlocks, GUIDE, installProtoc } from './guide-commands.ts'
 import { Terminal } from './terminal.ts'
 
-const GUIDE = 'docs/grpc.md'
 const MODULES = join(process.env['PROJECT_DIR']!, 'node_modules')
 const LANGUAGES = process.env['LANGUAGES']!.split(',')
-
-function commandBlocks(heading: string, page = GUIDE): readonly string[] {
-  const sections = read(page).split(/^#+ /m)
-  return codeBlocks(sections.find((text) => text.startsWith(`${heading}\n`))!, 'sh')
-}
-
-/** Puts the `protoc` of grpcio-tools into `directory`, so that the machine needs none. */
-async function installProtoc(directory: string): Promise<void> {
-  const installed = await installPython('examples/python/requirements.txt')
-  if ('missing' in installed) throw new Error(installed.missing)
-  const python = shellWord(join(installed.directory, 'bin/python'))
-  mkdirSync(directory)
-  writeFileSync(join(directory, 'protoc'), `#!/bin/sh\nexec ${python} -m grpc_tools.protoc "$@"\n`, { mode: 0o755 })
-}
 
 for (const language of LANGUAGES) {
   describe(`the gRPC guide in ${language}`, function () {
@@ -99,7 +83,7 @@ for (const language of LANGUAGES) {
       using publisher = terminal.start(publish)
       await broker.start()
       await publisher.prints(/^\d 2 created\n\d 3 paid$/m)
-      await subscriber.prints(/reconnecting.*\n\d 2 created\n\d 3 paid$/m)
+      await subscriber.prints(/reconnecting[^]*\nassigned: orders-[^]*\n\d 2 created\n\d 3 paid$/m)
       await worker.prints(/^\d 3 \d paid$/m)
     })
 

@@ -4,8 +4,6 @@ import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
-import io.grpc.Status;
-import io.grpc.StatusException;
 import io.grpc.TlsChannelCredentials;
 import io.grpc.stub.MetadataUtils;
 import java.io.File;
@@ -17,12 +15,14 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 final class Connection {
+  /** Proxies and libraries report a broken connection with any of these codes. */
+  static final List<String> TEMPORARY_CODES = List.of("UNAVAILABLE", "INTERNAL", "UNKNOWN", "CANCELLED");
   private static final Map<String, ?> SERVICE_CONFIG = Map.of("methodConfig", List.of(Map.of(
       "name", List.of(Map.of("service", "weir.v1.Records", "method", "Publish")),
       "timeout", "60s",
       "waitForReady", true,
       "retryPolicy", Map.of("maxAttempts", 5.0, "initialBackoff", "0.5s", "maxBackoff", "5s", "backoffMultiplier", 2.0,
-          "retryableStatusCodes", List.of("UNAVAILABLE")))));
+          "retryableStatusCodes", TEMPORARY_CODES))));
 
   /** Opens a channel with a retry policy. TLS_CA_FILE enables TLS, with which AUTH_USER and AUTH_PASSWORD are sent. */
   static ManagedChannel open(String address) throws IOException {
@@ -47,24 +47,5 @@ final class Connection {
         // Detects a broker that disappears without closing the connection.
         .keepAliveTime(20, TimeUnit.SECONDS)
         .build();
-  }
-
-  interface Stream {
-    void run() throws StatusException, InterruptedException;
-  }
-
-  /** Reopens a stream until it fails with a permanent error. */
-  static void keepOpen(Stream stream) throws StatusException, InterruptedException {
-    while (true) {
-      try {
-        stream.run();
-      } catch (StatusException error) {
-        // Proxies and libraries also report a broken connection as INTERNAL or UNKNOWN.
-        var code = error.getStatus().getCode();
-        if (code != Status.Code.UNAVAILABLE && code != Status.Code.INTERNAL && code != Status.Code.UNKNOWN) throw error;
-        System.err.println("reconnecting: " + error.getMessage());
-      }
-      Thread.sleep(1000);
-    }
   }
 }
