@@ -197,7 +197,7 @@ bench-tiering: build
 bench-schemas: build
 	@node dist/test/tools/bench/schemas/main.js
 
-# Measures the gRPC API with a Go client. Options: ONLY=forms,calls,rates,latency,idle-*, ROUNDS=n, FORMAT=json, SMOKE=1.
+# Measures the gRPC API with a Go client. Options: ONLY=rates,distance,idle-*, BASELINE=DIR, ROUNDS=n, FORMAT=json, SMOKE=1.
 bench-grpc: build
 	@node dist/test/tools/bench/grpc/main.js
 

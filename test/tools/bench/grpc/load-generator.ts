@@ -22,6 +22,8 @@ export interface Load {
   readonly group?: string
   readonly perCall?: number
   readonly callers?: number
+  readonly paced?: boolean
+  readonly warmUp?: number
 }
 
 export interface LoadResult {
@@ -72,8 +74,10 @@ export class LoadGenerator {
     this.#broker = broker
   }
 
-  async run(workload: string, load: Load): Promise<LoadResult> {
-    const result = await run(this.#program, this.#argumentsOf(workload, load), { timeoutMs: WORKLOAD_MS })
+  /** `launcher` is a command that runs the program, such as that of a delayed link. */
+  async run(workload: string, load: Load, launcher: readonly string[] = []): Promise<LoadResult> {
+    const [command, ...rest] = [...launcher, this.#program, ...this.#argumentsOf(workload, load)]
+    const result = await run(command!, rest, { timeoutMs: WORKLOAD_MS })
     if (result.code !== 0) throw new Error(`${workload} exited with ${result.code}: ${tailOf(result)}`)
     return JSON.parse(result.out) as LoadResult
   }

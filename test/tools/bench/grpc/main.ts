@@ -1,23 +1,30 @@
 // `make bench-grpc`: measures the gRPC API with a generated Go client, and compares it with franz-go on the Kafka port.
 //
-// ONLY=forms,calls,rates,latency,idle-* selects parts, ROUNDS=n sets the measured rounds, and FORMAT=json prints JSON.
-// SMOKE=1 only checks that the benchmark works.
+// ONLY=forms,calls,rates,latency,distance,idle-* selects parts, ROUNDS=n sets the measured rounds, and FORMAT=json prints
+// JSON. BASELINE=DIR compares `distance` with the built checkout in DIR. SMOKE=1 only checks that the benchmark works.
 
 import { mkdirSync, rmSync } from 'node:fs'
+import { resolve } from 'node:path'
 import { inspect } from 'node:util'
 
+import type { LocalClusterOptions } from '../../../../src/cli/local/local-cluster.ts'
 import { connect } from '../../../../src/client/index.ts'
 import { repoPath } from '../../../support/paths.ts'
 import { selectParts, withCluster } from '../comparison.ts'
 import { formatMeasurements, isMet, type Measurement, type RowMeasurement } from '../measurement.ts'
+import { rerunInPrivateNetwork } from '../peers/kafka/network.ts'
 import { currentOrigin } from '../peers/kafka/results.ts'
 import { buildLoadGenerator, LoadGenerator } from './load-generator.ts'
-import { PARTS, type Part } from './parts.ts'
+import { PARTS, type Part, type Setup } from './parts.ts'
 
 const DIR = repoPath('.cache/bench-grpc')
 
-function runPart(program: string, part: Part): Promise<Measurement[]> {
-  return withCluster(DIR, { brokers: part.brokers }, async ({ bootstrap, brokers }) => {
+function withSetup<T>(
+  program: string,
+  options: Partial<LocalClusterOptions>,
+  use: (setup: Setup) => Promise<T>
+): Promise<T> {
+  return withCluster(DIR, options, async ({ bootstrap, brokers }) => {
     await using weir = await connect({ bootstrap })
     let topics = 0
     const createTopic = async (partitions: number) => {
@@ -25,14 +32,27 @@ function runPart(program: string, part: Part): Promise<Measurement[]> {
       await weir.admin.createTopic({ name, partitions, replicationFactor: brokers.length })
       return name
     }
-    return await part.measure({ brokers, createTopic, generator: new LoadGenerator(program, brokers[0]!) })
+    const deleteTopic = (name: string) => weir.admin.deleteTopic(name)
+    return await use({ brokers, createTopic, deleteTopic, generator: new LoadGenerator(program, brokers[0]!) })
   })
 }
 
+function runPart(program: string, { brokers, hasBaseline, measure }: Part): Promise<Measurement[]> {
+  const release = process.env['BASELINE']
+  return withSetup(program, { brokers }, (setup) =>
+    hasBaseline === true && release !== undefined
+      ? withSetup(program, { brokers, release: resolve(release) }, (baseline) => measure(setup, baseline))
+      : measure(setup)
+  )
+}
+
+const selected = selectParts(Object.keys(PARTS))
+// The build may download modules, which is impossible in the private network.
+const built = await buildLoadGenerator()
+const exitCode = selected.includes('distance') ? await rerunInPrivateNetwork() : undefined
+if (exitCode !== undefined) process.exit(exitCode)
 // Exiting through process.exit runs the exit handlers that kill all nodes.
 for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(130))
-const selected = selectParts(Object.keys(PARTS))
-const built = await buildLoadGenerator()
 mkdirSync(DIR, { recursive: true })
 const rows: RowMeasurement[] = []
 for (const row of selected) {

@@ -5,12 +5,14 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { LocalNode } from '../../../../src/cli/local/local-node.ts'
 import { countFromEnvironment } from '../environment.ts'
 import type { Measurement } from '../measurement.ts'
+import { delayedLink } from '../peers/kafka/network.ts'
 import { IS_SMOKE } from '../peers/kafka/options.ts'
 import { cpuSeconds, idleCpuPercent, rssMib } from '../process-usage.ts'
 import type { Load, LoadGenerator } from './load-generator.ts'
 
 const ROUNDS = countFromEnvironment('ROUNDS', IS_SMOKE ? 1 : 3)
 const PARTITIONS = 6
+const ROUND_TRIP_MS = 20
 const scaled = (count: number) => (IS_SMOKE ? count / 10 : count)
 
 export interface Setup {
@@ -19,11 +21,14 @@ export interface Setup {
   readonly generator: LoadGenerator
   /** Creates a topic with a replica on every broker, and returns its name. */
   createTopic(partitions: number): Promise<string>
+  deleteTopic(name: string): Promise<unknown>
 }
 
 export interface Part {
   readonly brokers: number
-  measure(setup: Setup): Promise<Measurement[]>
+  /** If true and BASELINE is set, `measure` also gets a cluster of that checkout. */
+  readonly hasBaseline?: boolean
+  readonly measure: (setup: Setup, baseline?: Setup) => Promise<Measurement[]>
 }
 
 export const PARTS: Readonly<Record<string, Part>> = {
@@ -31,6 +36,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
   calls: { brokers: 1, measure: compareCalls },
   rates: { brokers: 3, measure: compareRates },
   latency: { brokers: 3, measure: compareLatencies },
+  distance: { brokers: 3, hasBaseline: true, measure: compareDistances },
   'idle-plain': { brokers: 3, measure: (setup) => measureIdle(setup, '') },
   'idle-groups': { brokers: 3, measure: (setup) => measureIdle(setup, 'idle-') }
 }
@@ -138,6 +144,50 @@ async function compareLatencies(setup: Setup): Promise<Measurement[]> {
     }
   }
   return rows
+}
+
+/** The relay of the delayed link takes CPU time from the brokers, so the link is also measured without a delay. */
+async function compareDistances(setup: Setup, baseline?: Setup): Promise<Measurement[]> {
+  const [near, far] = ['relay, 0 ms', `relay, ${ROUND_TRIP_MS} ms`]
+  const legs = new Map([
+    ['loopback', { on: setup, launcher: [] as string[] }],
+    [near, { on: setup, launcher: delayedLink(0) }],
+    [far, { on: setup, launcher: delayedLink(ROUND_TRIP_MS) }]
+  ])
+  if (baseline !== undefined) legs.set('BASELINE', { on: baseline, launcher: [] })
+  const names = [...legs.keys()]
+  let groups = 0
+  const rounds = await alternate(names, async (name) => {
+    const { launcher, on } = legs.get(name)!
+    const topic = await on.createTopic(PARTITIONS)
+    const rateOf = async (workload: string, load: Omit<Load, 'topic'>) => {
+      const { records, seconds } = await on.generator.run(workload, { topic, ...load }, launcher)
+      return records / seconds
+    }
+    // The warm-up leaves out the slow start of TCP, of the client's HTTP/2 window and of the pacing.
+    const [warmUp, count] = [scaled(200_000), scaled(800_000)]
+    const rates = {
+      Publish: await rateOf('publish', { warmUp, count, perCall: scaled(2_500), callers: 16 }),
+      Subscribe: await rateOf('subscribe', { warmUp, count, paced: true, group: `distance-${++groups}` })
+    }
+    await on.deleteTopic(topic)
+    return rates
+  })
+  return (['Publish', 'Subscribe'] as const).flatMap((method) => {
+    const ratesOf = (name: string) => rounds[names.indexOf(name)]!.map((round) => round[method])
+    const ratio = (name: string, to: string, aim?: Measurement['aim']): Measurement => ({
+      figure: `${method}: ${name} / ${to}`,
+      value: median(ratesOf(name).map((rate, round) => rate / ratesOf(to)[round]!)),
+      unit: '×',
+      ...(aim && { aim })
+    })
+    return [
+      ...names.flatMap((name) => compare(method, 'records/s', [name], [ratesOf(name)])),
+      ratio(far, near, { least: 0.7 }),
+      ratio(far, 'loopback'),
+      ...(baseline === undefined ? [] : [ratio('loopback', 'BASELINE', { least: 1 })])
+    ]
+  })
 }
 
 async function measureIdle(setup: Setup, group: string): Promise<Measurement[]> {

@@ -78,11 +78,15 @@ func publisher() sender {
 
 func subscribe(groupID string) weirv1.Records_SubscribeClient {
 	stream := must(weirv1.NewRecordsClient(dial()).Subscribe(ctx))
-	check(stream.Send(&weirv1.SubscribeRequest{Open: &weirv1.SubscribeOpen{Topics: []string{*topic}, Group: groupID}}))
+	open := &weirv1.SubscribeOpen{Topics: []string{*topic}, Group: groupID}
+	if *paced {
+		open.Paced, open.Heartbeats, open.Assignments = paced, paced, paced
+	}
+	check(stream.Send(&weirv1.SubscribeRequest{Open: open}))
 	return stream
 }
 
-// subscriber acknowledges every response if it is in a group.
+// subscriber acknowledges every response if it is in a group. It thereby also responds to each heartbeat.
 func subscriber() receiver {
 	stream := subscribe(*group)
 	return func() int {

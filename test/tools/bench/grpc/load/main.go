@@ -24,6 +24,8 @@ var (
 	count        = flag.Int("count", 1, "the number of records or idle subscriptions")
 	perCall      = flag.Int("perCall", 1, "the number of records in a request")
 	callers      = flag.Int("callers", 1, "the number of concurrent requests")
+	paced        = flag.Bool("paced", false, "subscribe with the options of the examples")
+	warmUp       = flag.Int("warmUp", 0, "the number of records that precede those that are counted and timed")
 
 	// The benchmark kills this program if it takes too long.
 	ctx          = context.Background()
@@ -76,6 +78,14 @@ func send(newCaller sender) result {
 		senders[index] = newCaller()
 	}
 	var running sync.WaitGroup
+	for _, call := range senders {
+		running.Go(func() {
+			for number := range *warmUp / *perCall / *callers {
+				call(number * *perCall)
+			}
+		})
+	}
+	running.Wait()
 	start := time.Now()
 	for index, call := range senders {
 		running.Go(func() {
@@ -92,12 +102,15 @@ func send(newCaller sender) result {
 	return result{calls * *perCall, seconds, latencies[calls/2], latencies[calls*99/100]}
 }
 
-// receive starts its clock at the first response, which leaves out the time to join a group.
+// receive starts its clock at the first response or after the warm-up, which leaves out the time to join a group.
 func receive(next receiver) result {
 	first := next()
+	for first < *warmUp {
+		first += next()
+	}
 	start := time.Now()
 	total := first
-	for total < *count {
+	for total < *warmUp+*count {
 		total += next()
 	}
 	return result{Records: total - first, Seconds: time.Since(start).Seconds()}
