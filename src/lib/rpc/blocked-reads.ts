@@ -1,4 +1,4 @@
-// Reads from an HTTP/2 connection whose write is blocked, which Node.js does not do by itself.
+// Reads from an HTTP/2 connection whose write is blocked, which only recent releases of Node.js do by themselves.
 //
 // A Node.js client does not read in that state either, so the two would deadlock if both sent more than the kernel
 // buffers. A proxy that has stopped reading responses may also still forward the client's heartbeats. Node.js delivers
@@ -17,6 +17,8 @@ export class BlockedReads {
   #start: { readonly writtenBytes: number; readonly readBytes: number } | undefined
   #lease: Lease | undefined
   #isReading = false
+  /** True once Node.js was seen to stop reading. A release that does not would also never resume after `stopReading`. */
+  #isNeeded = false
 
   /** Reading stops after `bytesMax` during one write, or while `memory` is short. */
   constructor(socket: SocketInternals, memory: ClientMemory | undefined, bytesMax: number) {
@@ -29,8 +31,9 @@ export class BlockedReads {
   poll(): void {
     if (this.#isReading || !this.#canRead()) return
     const before = this.#socket.readBytes
+    if (!this.#socket.startReading()) return
+    this.#isNeeded = true
     this.#isReading = true
-    this.#socket.startReading()
     // The event loop polls once in between, and reads at most 2 MiB.
     TIMERS.soon(() => {
       this.#isReading = false
@@ -54,9 +57,9 @@ export class BlockedReads {
       return false
     }
     // A write over TLS can block again after it seemed complete, and reading is then still on.
-    socket.stopReading()
+    if (this.#isNeeded) socket.stopReading()
     const { readBytes, writtenBytes } = socket
-    if (this.#start?.writtenBytes !== writtenBytes) {
+    if (!this.#isNeeded || this.#start?.writtenBytes !== writtenBytes) {
       this.release()
       this.#start = { readBytes, writtenBytes }
     }

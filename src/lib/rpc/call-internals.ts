@@ -68,7 +68,7 @@ interface SocketHandle {
   readonly writeQueueSize: number
   /** The TCP handle underneath a TLS handle. */
   readonly _parent?: SocketHandle
-  readStart(): void
+  readStart(): number
   readStop(): void
 }
 
@@ -100,8 +100,9 @@ export class SocketInternals {
     return this.#tcp?.writeQueueSize ?? 0
   }
 
-  startReading(): void {
-    this.#socket['_handle']?.readStart()
+  /** Returns false if the socket is already reading. */
+  startReading(): boolean {
+    return this.#socket['_handle']?.readStart() === 0
   }
 
   stopReading(): void {

@@ -179,6 +179,10 @@ describe('HTTP/2 receive windows', () => {
         () => received === 2,
         () => client.flush()
       )
+      // The listener still reads once its write has completed.
+      await eventually(() => client.socket.bytesRead > 48 * MIB)
+      await client.roundTrip()
+      expect(client.socket.destroyed).to.equal(false)
     })
   }
 })
