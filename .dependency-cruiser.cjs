@@ -42,6 +42,8 @@ const BUILTIN_IMPORTERS = {
     'src/web/console/server/(assets|records/external-registry)[.]ts$'
   ],
   'net|tls': ['src/lib/rpc/dial[.]ts$'],
+  // Only for types. grpc-js creates the servers and sessions.
+  http2: ['src/lib/rpc/(call-internals|http2-connections|keepalive|receive-windows|timeout-header)[.]ts$'],
   'https?': [
     'src/lib/observe/(endpoint|console-connections)[.]ts$',
     'src/web/registry/server/',
