@@ -159,9 +159,15 @@ describe('the examples with slow handlers', function () {
             await waitForMore('end', 30, ...members)
             const startedMs = performance.now()
             members.push(subscribe(second!))
-            await waitForMore('start', 1, members[1]!)
-            const waitedMs = Math.round(performance.now() - startedMs)
-            report(`a new member had work ${waitedMs} ms after its process was started`)
+            // The limit excludes the start of the runtime, which takes a JVM several seconds on a busy machine.
+            const hasJoined = async () => (await weir.admin.describeGroup(name)).members.length > 1
+            await until(async () => ((await hasJoined()) ? undefined : `no second member${processes.logs}`), 60_000)
+            const joinedMs = performance.now()
+            await processes.waitFor('the new member to have work', () => members[1]!.count('start') > 0)
+            const [sinceStartMs, waitedMs] = [startedMs, joinedMs].map((ms) => Math.round(performance.now() - ms))
+            report(
+              `a new member had work ${waitedMs} ms after joining, and ${sinceStartMs} ms after its process started`
+            )
             members.push(subscribe(third!))
             await waitForMore('end', 10, ...members)
             for (const broker of cluster.brokers) {
