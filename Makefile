@@ -339,7 +339,7 @@ pack-test: build
 pack-test-all: build $(firstword $(NODE_BINARIES))
 	@OTHER_NODE=$(abspath $(firstword $(NODE_BINARIES))) .ci/pack-test all
 
-# Tests the gRPC examples with slow handlers, restarts and HAProxy, which must be on the PATH. LANGUAGES=Python,Go selects
+# Tests the gRPC examples with slow handlers, restarts and HAProxy. Needs haproxy on the PATH. LANGUAGES=Go selects
 # languages. SHORT=1 omits the tests with `@slow` in their title.
 test-examples: build
 	@$(MOCHA) $(if $(SHORT),--fgrep @slow --invert) 'dist/test/system/examples/slow-handlers/*.test.js'
