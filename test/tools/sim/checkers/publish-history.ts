@@ -92,7 +92,7 @@ export class PublishHistory {
         if (this.#openAttempts.get(id) === 0) this.#fail(`N1: every attempt reported a record as not stored: ${what}`)
         const ranks = getOrCreate(chains, sent.chain, () => new Map<string, number>())
         if (sent.rank < (ranks.get(key) ?? 0)) this.#fail(`N2: a record follows a later one of key "${key}": ${what}`)
-        if (sent.rank < Math.max(...ranks.values())) this.#fail(`N2: a published record is out of order: ${what}`)
+        else if (sent.rank < Math.max(...ranks.values())) this.#fail(`N2: a published record is out of order: ${what}`)
         stored.add(id)
         ranks.set(key, sent.rank)
       }
