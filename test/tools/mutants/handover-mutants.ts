@@ -28,7 +28,7 @@ export const HANDOVER_MUTANTS: readonly Mutant[] = [
     find: "supports(this.#deps.image(), 'subscriberHandover')",
     replace: 'false'
   }),
-  mutant(794, 'an ack does not restart the ack timeout', 'H3', {
+  mutant(794, 'an ack does not restart the ack timeout', 'H1, H3', {
     file: MEMBER,
     find: 'this.#progressMs = this.#stream.clock.monotonicMs() if (partition === undefined) return',
     replace: 'if (partition === undefined) return'
