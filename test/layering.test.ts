@@ -90,6 +90,7 @@ const FORBIDDEN: readonly (readonly [string, string, string])[] = [
   ['broker/log/p31.ts', 'node:fs', 'node:fs|fs/promises is restricted to listed importers'],
   ['broker/log/p32.ts', 'fs/promises', 'node:fs|fs/promises is restricted to listed importers'],
   ['src/client/p33.ts', 'node:net', 'node:net|tls is restricted to listed importers'],
+  ['src/client/p33a.ts', 'node:http2', 'node:http2 is restricted to listed importers'],
   ['src/client/p34.ts', 'node:http', 'node:https? is restricted to listed importers'],
   ['src/client/p35a.ts', 'node:crypto', 'node:crypto is restricted to listed importers'],
   ['src/lib/records/p35.ts', 'node:zlib', 'node:zlib is restricted to listed importers'],

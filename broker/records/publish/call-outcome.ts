@@ -1,6 +1,7 @@
 // Tracks what one attempt of a Publish call has stored, and adds that to the error with which it fails.
 
 import { ErrorCode, isRetriable, type Fault } from '../../../src/lib/base/error-code.ts'
+import { countText } from '../../../src/lib/base/quantities.ts'
 import type { RecordPosition } from '../../../src/lib/rpc/messages.ts'
 import type { CallBatch } from './call-batches.ts'
 import type { BatchResult } from './leader-append.ts'
@@ -66,7 +67,7 @@ export class CallOutcome {
       inDoubt.size > 0 && `${inDoubt.size} possibly stored`,
       notStored > 0 && `${notStored} not stored unless by an earlier attempt`
     ]
-    const summary = `of ${this.#count} record${this.#count === 1 ? '' : 's'}: ${parts.filter(Boolean).join(', ')}`
+    const summary = `of ${countText(this.#count, 'record')}: ${parts.filter(Boolean).join(', ')}`
     const advice = hasToken ? adviceWithToken(cause) : notStored < this.#count && DUPLICATES_HINT
     return {
       code: cause.code,
