@@ -1,11 +1,12 @@
 // Computes the target assignment of a consumer protocol group, using the assignor that most members request.
 
 import { getOrCreate } from '../../../src/lib/base/maps.ts'
+import { HELD_CLIENT_ID_PREFIX } from '../../../src/lib/base/records-service.ts'
 import { StringMap, StringSet } from '../../../src/lib/base/string-map.ts'
 import { topicByName, type MetadataImage } from '../../../src/lib/metadata/image.ts'
 import { ASSIGNORS, DEFAULT_ASSIGNOR } from './assignor-registry.ts'
 import type { ConsumerState } from './consumer-state.ts'
-import type { Partitions } from './partition-sets.ts'
+import { intersection, union, type Partitions } from './partition-sets.ts'
 import { subscriberKey, type RegexPermissions } from './regex-permissions.ts'
 
 /** Returns the new target assignment of each member, keyed by member id. */
@@ -15,7 +16,7 @@ export function assignPartitions(
   permissions: RegexPermissions
 ): ReadonlyMap<string, Partitions> {
   const topicIdsBySubscription = new StringMap<readonly string[]>()
-  const members = [...state.members.values()].map(({ id, metadata, target }) => {
+  const members = [...state.members.values()].map(({ current, id, metadata, target }) => {
     const { instanceId, subscribedTopicNames, subscribedTopicRegex: expression } = metadata
     const names = subscribedTopicNames.filter((name) => image.topicIdByName.has(name))
     const subscription = JSON.stringify([expression, names, subscriberKey(metadata)])
@@ -24,7 +25,11 @@ export function assignPartitions(
         ...new Set([...names, ...permissions.topicsOf(state, metadata)].map((name) => image.topicIdByName.get(name)))
       ].filter((topicId) => topicId !== undefined)
     )
-    return { id, instanceId, topicIds, previous: target }
+    // A held member can neither take nor release a partition, so only those that it owns are worth keeping.
+    const previous = metadata.clientId.startsWith(HELD_CLIENT_ID_PREFIX)
+      ? intersection(target, union(current.assignedPartitions, current.partitionsPendingRevocation))
+      : target
+    return { id, instanceId, topicIds, previous }
   })
   return ASSIGNORS.get(chosenAssignor(state))!(members, (topicId) => image.topics.get(topicId)?.partitions.length ?? 0)
 }

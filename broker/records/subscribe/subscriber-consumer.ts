@@ -5,6 +5,7 @@ import { SUBSCRIBER_CLIENT_ID_PREFIX, SUBSCRIBER_SESSION_TIMEOUT_MS } from '../.
 import type { ClusterClient } from '../../../src/client/cluster/cluster-client.ts'
 import type { ChunkSource } from '../../../src/client/consumer/chunk-source.ts'
 import { consumerSettings } from '../../../src/client/consumer/consumer-settings.ts'
+import type { GroupConsumerOptions } from '../../../src/client/consumer/consumer-types.ts'
 import { WeirConsumer } from '../../../src/client/consumer/consumer.ts'
 import { WeirGroupConsumer } from '../../../src/client/group/group-consumer.ts'
 import { ACK_TIMEOUT_MS, type SubscribeOptions } from './subscribe-options.ts'
@@ -36,7 +37,7 @@ export function startConsumer(
     }).chunks()
   }
   const commit = () => source.member!.commit()
-  const source: ChunkSource = new WeirGroupConsumer(cluster, {
+  const groupOptions: GroupConsumerOptions = {
     ...options,
     group,
     clientId: SUBSCRIBER_CLIENT_ID_PREFIX + clientId,
@@ -53,7 +54,9 @@ export function startConsumer(
     onCoordinatorTimeout: (error) => {
       throw error
     }
-  }).chunks(({ partition, topic }) => (from === 'end' && partition >= partitionCounts.get(topic)! ? 'start' : from))
-  if (previousMemberId !== undefined) source.member!.release(previousMemberId)
+  }
+  const source: ChunkSource = new WeirGroupConsumer(cluster, groupOptions, previousMemberId).chunks(
+    ({ partition, topic }) => (from === 'end' && partition >= partitionCounts.get(topic)! ? 'start' : from)
+  )
   return source
 }

@@ -134,11 +134,10 @@ export class SubscriberMember {
     return this.#member.leave()
   }
 
-  /** Commits the acks, and has the coordinator keep the partitions for the rest of the client's `ack_timeout_ms`. */
-  hold(): Promise<void> {
+  /** Commits the acks, and has the coordinator keep the partitions for `timeoutMs`. */
+  hold(timeoutMs: number): Promise<void> {
     this.#stop()
-    const { ackTimeoutMs, clientId } = this.#options
-    return this.#member.hold(HELD_CLIENT_ID_PREFIX + clientId, Math.max(Math.ceil(ackTimeoutMs - this.stalledMs), 1))
+    return this.#member.hold(HELD_CLIENT_ID_PREFIX + this.#options.clientId, timeoutMs)
   }
 
   reportLoss(): void {

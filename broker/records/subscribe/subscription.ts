@@ -26,6 +26,8 @@ import { SubscriberMember } from './subscriber-member.ts'
 /** The interval of the broker's heartbeats, without and with `SubscribeOpen.heartbeats`. */
 const HEARTBEAT_MS = 5_000
 const MUTUAL_HEARTBEAT_MS = 1_000
+/** A client that has been silent for this long is not expected to finish its record. */
+const FROZEN_MS = 3 * MUTUAL_HEARTBEAT_MS
 /** How long the final commit may take when the stream ends normally, and when it has failed. */
 const LEAVE_TIMEOUT_MS = 30_000
 const ABORT_TIMEOUT_MS = 2_000
@@ -71,7 +73,8 @@ export class Subscription {
   #throttledSinceMs: number | undefined
   #lease: Lease | undefined
   #isStopped = false
-  #isHeld = false
+  /** Set if the coordinator is to keep the member's partitions for this long after the stream has ended. */
+  #holdMs: number | undefined
   #failure: Fault | undefined
 
   constructor(deps: SubscriptionDependencies, subscriber: Subscriber, options: SubscribeOptions, source: ChunkSource) {
@@ -106,7 +109,7 @@ export class Subscription {
   async #leave(member: SubscriberMember): Promise<void> {
     const timeoutMs = this.#failure === undefined ? LEAVE_TIMEOUT_MS : ABORT_TIMEOUT_MS
     const timedOut = () => weirError('REQUEST_TIMED_OUT', `the acks were not committed within ${timeoutMs} ms`)
-    const left = this.#isHeld ? member.hold() : member.leave(this.#failure)
+    const left = this.#holdMs === undefined ? member.leave(this.#failure) : member.hold(this.#holdMs)
     await withTimeout(this.#subscriber.boundary, left, timeoutMs, timedOut).catch((error: unknown) => {
       const cause = this.#failure
       this.#fail(error)
@@ -134,9 +137,18 @@ export class Subscription {
   /** Stops a member whose handover has timed out. If `canHold`, one that knows its member id keeps its partitions. */
   abandonHandover(failure: Fault, canHold: boolean): void {
     if (this.#isStopped || this.#member === undefined) return
-    this.#isHeld = canHold && this.#options.reportsAssignments && this.#member.isBusy
+    if (canHold && this.#options.reportsAssignments && this.#member.isBusy)
+      this.#holdMs = this.#timeLeftMs(this.#member)
     const hint = 'finish the current record, and then open a new stream with `previous_member_id`'
-    this.stop(this.#isHeld ? { ...failure, hint } : failure)
+    this.stop(this.#holdMs === undefined ? failure : { ...failure, hint })
+  }
+
+  /** Returns the time after which this stream would have expelled the member. */
+  #timeLeftMs(member: SubscriberMember): number {
+    const nowMs = this.#deps.clock.monotonicMs()
+    const silenceMs = nowMs - (this.#heardMs ?? nowMs)
+    const sessionLeftMs = silenceMs < FROZEN_MS ? Infinity : SUBSCRIBER_SESSION_TIMEOUT_MS - silenceMs
+    return Math.max(Math.ceil(Math.min(sessionLeftMs, this.#options.ackTimeoutMs - member.stalledMs)), 1)
   }
 
   receive(request: SubscribeRequest): void {
@@ -159,7 +171,8 @@ export class Subscription {
   requestsEnded(): void {
     this.#heardMs = undefined
     if (this.#member === undefined) return
-    if (this.#number === 0) this.#send(heartbeat(0, LEFT_EARLY))
+    // A client may open a stream only to release its previous member.
+    if (this.#number === 0 && this.#options.previousMemberId === undefined) this.#send(heartbeat(0, LEFT_EARLY))
     this.stop()
   }
 

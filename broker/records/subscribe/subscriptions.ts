@@ -93,7 +93,7 @@ export class Subscriptions {
       stream.pause()
       try {
         const options = subscribeOptions(request, hostOf(caller.peer), this.#deps.clock.wallMs())
-        await this.#waitForTurn()
+        await this.#waitForTurn(() => isClosed)
         const image = await this.#admit(caller.principal, options)
         if (isClosed) return
         subscription = this.#start({ stream, caller, boundary }, options, image)
@@ -178,10 +178,10 @@ export class Subscriptions {
    * When a broker fails, all its subscribers arrive at once. Starting them together would delay heartbeats and lookups
    * beyond their timeouts. At most one starts in each event loop iteration, so the rate falls as the load rises.
    */
-  async #waitForTurn(): Promise<void> {
+  async #waitForTurn(isClosed: () => boolean): Promise<void> {
     throwIf(this.#checkCapacity())
     this.#waitingCount++
-    await this.#turns.run(() => sleep(this.#deps.timers, START_INTERVAL_MS))
+    await this.#turns.run(() => (isClosed() ? Promise.resolve() : sleep(this.#deps.timers, START_INTERVAL_MS)))
     this.#waitingCount--
   }
 

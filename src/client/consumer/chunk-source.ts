@@ -47,8 +47,6 @@ export interface ChunkMember {
   commit(): Promise<void>
   /** Delivers the unacknowledged records again. */
   rewind(): void
-  /** Removes another member from the group, in the background. `leave` waits for it. */
-  release(memberId: string): void
   /** Commits, and disconnects without leaving the group. See `HELD_CLIENT_ID_PREFIX`. */
   hold(clientId: string, timeoutMs: number): Promise<void>
   /** Leaves the group. Rejects if `onRevoked` or the consumer has failed. */

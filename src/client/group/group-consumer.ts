@@ -73,8 +73,10 @@ export class WeirGroupConsumer implements GroupConsumer {
   #isClosed = false
   #startOf: (partition: TopicPartition) => Position = () => this.#settings.from
   #chunkEvents: ChunkMemberEvents | undefined
+  readonly #released: Promise<void> | undefined
 
-  constructor(cluster: ClusterClient, options: GroupConsumerOptions) {
+  /** `previousMemberId` is removed first. Otherwise, `until` could be reached with only some of its partitions. */
+  constructor(cluster: ClusterClient, options: GroupConsumerOptions, previousMemberId?: string) {
     this.#decode = recordDecoder(options)
     this.#cluster = cluster
     this.#settings = groupSettings(options)
@@ -100,6 +102,8 @@ export class WeirGroupConsumer implements GroupConsumer {
       lost: () => this.#chunkEvents?.lost(),
       failed
     })
+    if (previousMemberId === undefined) this.#membership.start()
+    else this.#released = releaseMember(cluster, lifetime, join, previousMemberId).then(() => this.#membership.start())
     this.#offsets = new GroupOffsets(cluster, join.group, this.#reader, this.#membership)
     this.#autoCommit = new AutoCommit(lifetime, this.#settings, this.#offsets, failed)
     this.#transactions = new MemberTransactions(this.#offsets, {
@@ -146,7 +150,6 @@ export class WeirGroupConsumer implements GroupConsumer {
   }
 
   #chunkMember(): ChunkMember {
-    let released: Promise<void> | undefined
     return {
       watch: (events) => {
         this.#chunkEvents = events
@@ -158,15 +161,12 @@ export class WeirGroupConsumer implements GroupConsumer {
       acknowledge: (partition, offset) => this.#offsets.markProcessedBefore(partition, offset),
       commit: () => this.#offsets.commit(),
       rewind: () => this.#offsets.rewindUnprocessed(),
-      release: (memberId) => {
-        released = releaseMember(this.#cluster, this.#reader.lifetime, this.#settings.join, memberId)
-      },
       hold: async (clientId, rebalanceTimeoutMs) => {
         await this.#offsets.commit()
         await this.#membership.detach({ clientId, rebalanceTimeoutMs })
       },
       leave: async () => {
-        await released
+        await this.#released
         await this.close()
         if (this.#reader.failure !== undefined) throw this.#reader.failure
       }

@@ -116,7 +116,11 @@ export class GroupMembership {
     lifetime.onEnd(() => {
       for (const stream of [...this.#replaced, this.#stream]) stream?.end()
     })
-    this.#connect(cluster.healthiestBroker ?? '')
+  }
+
+  /** Joins the group. Call it once. */
+  start(): void {
+    this.#connect(this.#cluster.healthiestBroker ?? '')
   }
 
   /** The current member id. A new one is generated when this client is removed from the group. */
@@ -198,7 +202,7 @@ export class GroupMembership {
         // take longer than the coordinator's grace period for reconnecting.
         const coordinator = this.#coordinator === '' ? undefined : this.#coordinator
         this.#onCoordinatorLost(error?.message ?? `${address} closed the stream`)
-        this.#left.resolve()
+        if (this.#leaving) this.#left.resolve()
         if (error !== undefined) this.#cluster.markSuspect(address)
         this.#scheduleConnect(coordinator)
       }

@@ -90,7 +90,8 @@ export class GroupOffsets {
   /** Rewinds each partition to its first unprocessed record, so that the records are redelivered. */
   rewindUnprocessed(): void {
     for (const [partition, offset] of this.#processing) {
-      if (this.#reader.isAssigned(partition)) this.#reader.moveTo(partition, offset)
+      // After a truncation, the position may already have been reset to a lower offset.
+      if (this.#reader.isAssigned(partition) && offset <= partition.position) this.#reader.moveTo(partition, offset)
     }
     this.#processing.clear()
   }

@@ -25,5 +25,6 @@ export function releaseMember(
     failed: end
   }
   const membership: GroupMembership = new GroupMembership(cluster, lifetime, join, events, memberId)
+  membership.start()
   return new Promise((resolve) => lifetime.onEnd(() => resolve()))
 }

@@ -210,6 +210,51 @@ describe('a planned restart', () => {
       expect(await clientIds(scenario)).to.deep.equal(['weir~subscribe-a'])
     }))
 
+  it('reads to the end of every partition after a hold', () =>
+    groupScenario(1, 1, async ({ applied, cluster, join, weir, world }) => {
+      const first = join('first', { broker: 2, handlerMs: 0, untilEnd: true, reconnects: false })
+      await world.until(() => first.ends.length > 0, 10_000)
+      await produce(weir, TOPIC, numbered('x', 50), 0)
+      const member = join('a', { broker: 1, handlerMs: 20_000, skips: true, untilEnd: true, ...RECOMMENDED })
+      await world.sleep(3_000)
+      member.handlerMs = 0
+      cluster.node('b1').stop()
+      await world.until(() => member.ends.includes('OK'), 60_000)
+      expect(new Set(applied.map(({ offset, partition }) => `${partition}@${offset}`)).size).to.equal(52)
+    }))
+
+  for (const slowIndex of [0, 1]) {
+    it(`lets the other member continue while member ${slowIndex} is held`, () =>
+      groupScenario(9, 3_000, async (scenario) => {
+        const { join, world } = scenario
+        const options = { handlerMs: 100, skips: true, ...RECOMMENDED }
+        const first = join('one', { broker: 1 + slowIndex, ...options })
+        await world.sleep(2_000)
+        const members = [first, join('two', { broker: 2 - slowIndex, ...options })]
+        await world.sleep(8_000)
+        members[slowIndex]!.handlerMs = 200_000
+        await world.sleep(200)
+        await restartAll(scenario)
+        const other = members[1 - slowIndex]!
+        const count = other.appliedCount
+        await world.sleep(10_000)
+        expect(other.appliedCount).to.be.above(count)
+      }))
+  }
+
+  it('holds a frozen member only until its session expires', () =>
+    groupScenario(12, 100, async ({ cluster, join, world }) => {
+      const options = { handlerMs: 100, skips: true, ...RECOMMENDED }
+      const [frozen, other] = [join('a', { broker: 1, ...options }), join('b', { broker: 2, ...options })]
+      await world.sleep(30_000)
+      frozen.isFrozen = true
+      const [startMs, count] = [world.nowMs, other.events.length]
+      await world.sleep(2_000)
+      cluster.node('b1').stop()
+      await world.until(() => other.events.length > count, 20_000)
+      expect(world.nowMs - startMs).to.be.within(8_500, 12_000)
+    }))
+
   it('says so if the final commit fails', () =>
     groupScenario(18, 1_000, async (scenario) => {
       const { cluster, join, world } = scenario
