@@ -3,11 +3,12 @@
 import { lacksCommit } from '../../lib/base/consumer-lag.ts'
 import { ErrorCode, WeirError } from '../../lib/base/error-code.ts'
 import { plural } from '../../lib/base/quantities.ts'
+import { HELD_CLIENT_ID_PREFIX } from '../../lib/base/records-service.ts'
 import { partitionName } from '../../lib/base/topic-partition.ts'
 import { OFFSETS_TOPIC } from '../../lib/metadata/topic-name.ts'
 import { classify } from '../findings/catalog.ts'
 import type { Diagnosis, Finding, GroupDescription, GroupLag, Rebalance } from '../types.ts'
-import { conclude, mergePartitions } from './findings.ts'
+import { conclude, groupBy, mergePartitions } from './findings.ts'
 import { isLagging, LAG_MS, type GroupObservation, type Progress } from './group-observer.ts'
 import { healthFindings } from './health-findings.ts'
 import { describeTransaction } from './topic-assessment.ts'
@@ -17,6 +18,8 @@ const RECENT_MS = 10 * 60_000
 /** This many recent rebalances are reported as a pattern. Joins do not count, because each new member causes one. */
 const REPEATED_MIN = 3
 const LONG_REBALANCE_MS = 10_000
+const SPEED_UP =
+  'Speed up the processing, or add consumers. Each partition has one consumer, so you may need more partitions.'
 
 /** The health problems that can make a coordinator unavailable. */
 const COORDINATOR_PROBLEMS: ReadonlySet<string> = new Set([
@@ -24,6 +27,14 @@ const COORDINATOR_PROBLEMS: ReadonlySet<string> = new Set([
   'broker-inactive',
   'broker-unreachable',
   'coordinators-unavailable'
+])
+
+/** The lag findings that describe the partition's member. */
+const MEMBER_FINDINGS: ReadonlySet<Finding['code']> = new Set([
+  'consumer-stuck',
+  'no-committed-offset',
+  'consumer-slow',
+  'consumer-catching-up'
 ])
 
 const CAUSES: Readonly<Record<string, string>> = {
@@ -41,18 +52,8 @@ export function assessGroup(observation: GroupObservation): Diagnosis {
   if (description instanceof WeirError) {
     return conclude(subject, 'The group could not be described.', undescribed(observation, description), skipped)
   }
-  // Put the largest lag first, because a merged finding describes its first partition.
-  const lags = [...description.partitions]
-    .sort((a, b) => b.records - a.records)
-    .flatMap((lag) =>
-      assessLag(observation, description, lag).map((finding) => ({
-        ...finding,
-        topic: lag.topic,
-        partitions: [lag.partition]
-      }))
-    )
   const findings = [
-    ...mergePartitions(lags),
+    ...assessLags(observation, description),
     ...assessRebalances(description, observation.nowMs),
     ...unusedSubscriptions(description)
   ]
@@ -106,7 +107,28 @@ function summaryOf({ coordinator, members, partitions, state }: GroupDescription
 
 // ---- lag ----------------------------------------------------------------------------------------------------
 
-function assessLag(observation: GroupObservation, description: GroupDescription, lag: GroupLag): Finding[] {
+function assessLags(observation: GroupObservation, description: GroupDescription): Finding[] {
+  // Put the largest lag first, because a merged finding describes its first partition.
+  const lags = description.partitions.toSorted((a, b) => b.records - a.records)
+  const isMoving = (lag: GroupLag) =>
+    lag.memberId !== '' && observation.progress.get(partitionName(lag))?.lastCommit !== undefined
+  const backlogs = new Map(lags.filter((lag) => isMoving(lag) && isLagging(lag)).map((lag) => [lag.memberId, lag]))
+  const assessed = lags.flatMap((lag) =>
+    assessLag(observation, description, lag, backlogs.get(lag.memberId)).map((finding) => ({
+      finding: { ...finding, topic: lag.topic, partitions: [lag.partition] },
+      scope: MEMBER_FINDINGS.has(finding.code) ? `${isMoving(lag)} ${lag.memberId}` : ''
+    }))
+  )
+  return groupBy(assessed, ({ scope }) => scope).flatMap((same) => mergePartitions(same.map(({ finding }) => finding)))
+}
+
+/** `backlog` is a partition in which the same member has made progress, and still lags. */
+function assessLag(
+  observation: GroupObservation,
+  description: GroupDescription,
+  lag: GroupLag,
+  backlog: GroupLag | undefined
+): Finding[] {
   const name = partitionName(lag)
   if (lag.error !== undefined) {
     const message = sentence(`the group cannot read ${name}, or its lag is unknown: ${lag.error.message}`)
@@ -115,12 +137,16 @@ function assessLag(observation: GroupObservation, description: GroupDescription,
   const findings = outOfRange(description, lag)
   if (!isLagging(lag)) return findings
   if (lag.memberId === '') return [...findings, ...unread(description, lag)]
+  const owner = description.members.find(({ memberId }) => memberId === lag.memberId)
+  if (owner?.clientId.startsWith(HELD_CLIENT_ID_PREFIX) === true) return [...findings, held(description, lag)]
   const progress = observation.progress.get(name)
   if (progress === undefined || observation.watchedMs === 0) return findings
   const member = memberText(description, lag.memberId)
   return [
     ...findings,
-    ...(progress.lastCommit === undefined ? [stuck(observation, lag, member)] : moving(progress, lag, member))
+    ...(progress.lastCommit === undefined
+      ? [stalled(observation, lag, member, backlog)]
+      : moving(progress, lag, member))
   ]
 }
 
@@ -186,7 +212,24 @@ function unread({ members, rebalances }: GroupDescription, lag: GroupLag): Findi
   ]
 }
 
-function stuck({ nowMs, stableOffsets, watchedMs }: GroupObservation, lag: GroupLag, member: string): Finding {
+function held(description: GroupDescription, lag: GroupLag): Finding {
+  return {
+    ...classify('consumer-stuck'),
+    message:
+      `The group is ${lagText(lag)}, which has been held since a broker shutdown for ` +
+      `${memberText(description, lag.memberId)}. The hold lasts until its client reconnects with ` +
+      `\`previous_member_id\` ${JSON.stringify(lag.memberId)}, or its \`ack_timeout_ms\` expires.`,
+    nextStep:
+      'Wait for the client to finish its record. If it is dead, release the member: see "Held members" in the manual.'
+  }
+}
+
+function stalled(
+  { nowMs, stableOffsets, watchedMs }: GroupObservation,
+  lag: GroupLag,
+  member: string,
+  backlog: GroupLag | undefined
+): Finding {
   const name = partitionName(lag)
   const stable = stableOffsets.get(name)
   // The lag is counted from the first unread record, which skips the transaction markers after the committed offset.
@@ -198,6 +241,16 @@ function stuck({ nowMs, stableOffsets, watchedMs }: GroupObservation, lag: Group
         `The group is ${lagText(lag)} because it has reached an open transaction at offset ${stable.offset}, ` +
         `which a read_committed consumer cannot pass.${owner}`,
       nextStep
+    }
+  }
+  // A consumer processes what it has fetched from one partition before it turns to the next.
+  if (backlog !== undefined) {
+    return {
+      ...classify('consumer-slow'),
+      message:
+        `The group is ${lagText(lag)}, where it committed nothing in ${durationText(watchedMs)}. ` +
+        `It is not stuck but slow: ${member} is working through the backlog of ${partitionName(backlog)}.`,
+      nextStep: `${SPEED_UP} If that consumer reads its partitions in parallel, check its log instead.`
     }
   }
   // Kafka clients start at the end by default, and many commit nothing until they have received a record.
@@ -241,8 +294,7 @@ function moving({ first, firstCommit, lastCommit }: Progress, lag: GroupLag, mem
     {
       ...classify('consumer-slow'),
       message: `The group is ${lagText(lag)}. It is not stuck but too slow: ${rates}.`,
-      nextStep:
-        'Speed up the processing, or add consumers. Each partition has one consumer, so you may need more partitions.'
+      nextStep: SPEED_UP
     }
   ]
 }
@@ -269,8 +321,9 @@ function assessRebalances(description: GroupDescription, nowMs: number): Finding
             `A rebalance began ${age} ago ${because}, and it is still waiting for a member to ` +
             `${description.type === 'classic' ? 'rejoin' : 'give up partitions'} (${description.state}).`,
           nextStep:
-            'Look for a consumer that is busy with one batch or has died. The coordinator removes it after its ' +
-            'rebalance timeout, which is max.poll.interval.ms in Kafka clients.'
+            'Look for a consumer that is busy with one batch or has died. It is usually not the one that caused the ' +
+            'rebalance. The coordinator removes it after its rebalance timeout, which is max.poll.interval.ms in ' +
+            'Kafka clients. For gRPC Subscribe, it is `ack_timeout_ms`, and `paced` shortens the wait.'
         }
       : {
           ...classify('last-rebalance'),

@@ -111,7 +111,7 @@ export const GROUP_FINDINGS = {
   'consumer-stuck': {
     category: 'group',
     severity: 'error',
-    meaning: 'The member committed no progress while it was watched',
+    meaning: 'The member committed no progress while it was watched, or is [held](troubleshooting.md#held-members)',
     alerts: ['WeirConsumerGroupLagging']
   },
   'no-committed-offset': {
@@ -127,7 +127,8 @@ export const GROUP_FINDINGS = {
   'consumer-slow': {
     category: 'group',
     severity: 'warning',
-    meaning: 'The member commits more slowly than the producers write',
+    meaning:
+      'The member commits more slowly than the producers write, or is busy with the backlog of another partition',
     alerts: ['WeirConsumerGroupLagging']
   },
   'consumer-catching-up': { category: 'group', severity: 'info', meaning: 'The member outpaces the producers' },
