@@ -25,7 +25,14 @@ func subscribe(address, group, topic string) error {
 		Group: group, Topics: []string{topic}, ClientId: new(clientID()),
 		Paced: new(true), Assignments: new(true), Heartbeats: new(true),
 	}
-	return keepOpen(func() error { return (&member{open: open}).runStream(address) }, func() bool { return false })
+	var failure error
+	err := keepOpen(func() error {
+		m := &member{open: open}
+		err := m.runStream(address)
+		failure = cmp.Or(failure, m.failure)
+		return err
+	}, func() bool { return false })
+	return cmp.Or(failure, err)
 }
 
 // member reads responses on one goroutine, so that it notices a revocation while handleRecord runs on another.
@@ -34,6 +41,7 @@ type member struct {
 	stream     *stream[weirv1.SubscribeRequest, weirv1.SubscribeResponse]
 	position   atomic.Pointer[weirv1.SubscribeRequest] // What has been processed. It is also the heartbeat.
 	skipBefore atomic.Int64                            // The responses with lower numbers must not be processed.
+	failure    error                                   // The error of handleRecord.
 }
 
 func (m *member) runStream(address string) (err error) {
@@ -44,9 +52,13 @@ func (m *member) runStream(address string) (err error) {
 	if m.stream, err = openStream(address, start, &weirv1.SubscribeRequest{Open: m.open}, m.position.Load); err != nil {
 		return err
 	}
-	inbox, processed := make(chan *weirv1.SubscribeResponse, 100_000), make(chan error, 1)
+	inbox, processed := make(chan *weirv1.SubscribeResponse, 100_000), make(chan struct{})
 	go func() {
-		processed <- m.process(inbox)
+		defer close(processed)
+		if m.failure = m.process(inbox); m.failure != nil {
+			// Stop as after SIGTERM, which releases any partitions that the group holds for this member.
+			stopping.Store(true)
+		}
 		m.stream.close(m.position.Load())
 	}()
 	err = m.stream.read(func(response *weirv1.SubscribeResponse) error {
@@ -68,7 +80,8 @@ func (m *member) runStream(address string) (err error) {
 	}
 	close(inbox)
 	// The next stream releases this one's partitions, so the running record must finish first.
-	return cmp.Or(<-processed, err)
+	<-processed
+	return err
 }
 
 func (m *member) reassign(number int64, assignment *weirv1.SubscribeAssignment) {
@@ -98,8 +111,7 @@ func (m *member) process(inbox <-chan *weirv1.SubscribeResponse) error {
 				break
 			}
 			if err := handleRecord(response.Partition, record); err != nil {
-				// %v hides any gRPC status in the error, which keepOpen would take for the stream's.
-				return fmt.Errorf("partition %d, offset %d: %v", response.Partition, record.Offset, err)
+				return fmt.Errorf("partition %d, offset %d: %w", response.Partition, record.Offset, err)
 			}
 			m.position.Store(&weirv1.SubscribeRequest{Ack: m.position.Load().Ack, AckOffset: new(record.Offset + 1)})
 		}

@@ -17,6 +17,7 @@ class Member:
         self.open = pb.SubscribeOpen(group=group, topics=[topic], client_id=CLIENT_ID,
                                      paced=True, assignments=True, heartbeats=True)
         self.handler_thread = ThreadPoolExecutor(1)
+        self.failure = None
 
     def run_stream(self):
         self.position = pb.SubscribeRequest()  # What has been processed. It is also the heartbeat.
@@ -70,7 +71,16 @@ class Member:
                     stream.send(discard)
                 self.position = pb.SubscribeRequest(ack=response.number)
                 stream.send(self.position)
+        except Exception as error:
+            # Stop as after SIGTERM, which releases any partitions that the group holds for this member.
+            self.failure = error
+            stopping.set()
         finally:
             stream.close(self.position)
 
-keep_open(Member(*sys.argv[1:]).run_stream)
+member = Member(*sys.argv[1:])
+try:
+    keep_open(member.run_stream)
+finally:
+    if member.failure:
+        raise member.failure

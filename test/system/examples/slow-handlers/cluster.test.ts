@@ -217,6 +217,17 @@ describe('the examples with slow handlers', function () {
         expect(measureOrder(), processes.logs).to.include({ outOfOrder: 0, skipped: 0 })
       })
 
+      it('releases the partitions that are held for it when its handler fails @slow', async () => {
+        await createBacklog(1, 10)
+        const failing = processes.start('subscribe', [cluster.bootstrap[0]!, name, name], 2 * DRAIN_TIMEOUT_MS, 'fail')
+        await waitForMore('start', 1, failing)
+        const fast = subscribe(cluster.bootstrap[1]!)
+        await restart(cluster.brokers[0]!)
+        expect(await failing.exitCode(), processes.logs).to.equal(1)
+        expect(failing.stderr).to.include('the handler failed')
+        await processes.waitFor('the other member', () => fast.count('end') === 10)
+      })
+
       it('takes the partitions of a frozen member behind HAProxy, which then applies no buffered record', async () => {
         await createBacklog(1, BACKLOG_PER_PARTITION)
         await withHaproxy(async (address) => {

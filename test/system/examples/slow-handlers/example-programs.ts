@@ -1,5 +1,6 @@
 // Builds copies of the gRPC examples with the guide's commands, and runs them. Only the handlers differ: each takes
-// HANDLER_MS, and prints its line before and after, with the process's NAME and `start` or `end` in front.
+// HANDLER_MS, and prints its line before and after, with the process's NAME and `start` or `end` in front. If OUTCOME is
+// `fail`, it fails instead of ending.
 
 import { closeSync, cpSync, openSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
@@ -30,7 +31,8 @@ const ALL_LANGUAGES: Readonly<Record<string, Language>> = {
     slowHandler: (line) => [
       'import os, time',
       `say = lambda phase: os.write(1, (" ".join(map(str, [os.environ["NAME"], phase, ${line}])) + "\\n").encode())`,
-      'say("start"); time.sleep(int(os.environ["HANDLER_MS"]) / 1000); say("end")'
+      'say("start"); time.sleep(int(os.environ["HANDLER_MS"]) / 1000)',
+      'assert os.environ["OUTCOME"] != "fail", "the handler failed"; say("end")'
     ],
     commandOf: (dir, program) => [`${dir}/.venv/bin/python`, `${dir}/${program === 'work' ? 'worker' : program}.py`]
   },
@@ -45,6 +47,7 @@ const ALL_LANGUAGES: Readonly<Record<string, Language>> = {
       `System.out.print(System.getenv("NAME") + " start " + ${line} + "\\n");`,
       'new java.util.concurrent.CompletableFuture<>().completeOnTimeout(0, Long.parseLong(System.getenv("HANDLER_MS")),',
       '  java.util.concurrent.TimeUnit.MILLISECONDS).join();',
+      'if (System.getenv("OUTCOME").equals("fail")) throw new IllegalStateException("the handler failed");',
       `System.out.print(System.getenv("NAME") + " end " + ${line} + "\\n");`
     ],
     commandOf: (dir, program) => [
@@ -62,6 +65,7 @@ func runSlowly(line ...any) error {
   duration, err := time.ParseDuration(os.Getenv("HANDLER_MS") + "ms")
   fmt.Print(os.Getenv("NAME"), " start ", fmt.Sprintln(line...))
   time.Sleep(duration)
+  if os.Getenv("OUTCOME") == "fail" { return fmt.Errorf("the handler failed") }
   fmt.Print(os.Getenv("NAME"), " end ", fmt.Sprintln(line...))
   return err
 }`
@@ -139,11 +143,11 @@ export class ExampleProcesses {
       .filter((event) => event.phase === phase)
   }
 
-  start(program: Program, args: readonly string[], handlerMs = 0) {
+  start(program: Program, args: readonly string[], handlerMs = 0, outcome: 'fail' | 'succeed' = 'succeed') {
     const name = `${program}-${this.#started.length + 1}`
     const [command, ...rest] = [...this.#commandOf(program), ...args]
     const stdout = openSync(this.#file, 'a')
-    const env = { NAME: name, HANDLER_MS: String(handlerMs) }
+    const env = { NAME: name, HANDLER_MS: String(handlerMs), OUTCOME: outcome }
     const child = startChild(command!, rest, { env, stdio: ['ignore', stdout, 'pipe'] })
     closeSync(stdout)
     const started = {

@@ -23,9 +23,14 @@ public final class Subscribe {
   public static void main(String[] args) throws Exception {
     var open = SubscribeOpen.newBuilder().setGroup(args[1]).addTopics(args[2]).setClientId(Stream.CLIENT_ID)
         .setPaced(true).setAssignments(true).setHeartbeats(true);
-    Stream.keepOpen(() -> new Subscribe(args[0], open).runStream(), () -> false);
+    try {
+      Stream.keepOpen(() -> new Subscribe(args[0], open).runStream(), () -> false);
+    } finally {
+      if (failure != null) throw failure;
+    }
   }
 
+  private static volatile Exception failure;
   private final SubscribeOpen.Builder open;
   private final Stream<SubscribeRequest, SubscribeResponse> stream;
   /** `paced` limits its size. */
@@ -101,9 +106,13 @@ public final class Subscribe {
         position = SubscribeRequest.newBuilder().setAck(response.getNumber()).build();
         stream.send(position);
       }
-      return null;
+    } catch (Exception error) {
+      // Stop as after SIGTERM, which releases any partitions that the group holds for this member.
+      failure = error;
+      Stream.stopping = true;
     } finally {
       stream.close(position);
     }
+    return null;
   }
 }
