@@ -136,6 +136,11 @@ describe('caches of a broker with the smallest budget @slow', () => {
     await weir.admin.createTopic({ name: 't', partitions: 1 })
     client = new ThinClient(broker.grpc)
     await client.publish({ topic: 't', records: numbered(40).map((value) => record(value.padEnd(20_000))) })
+    // The call has opened its connection's HTTP/2 windows, which borrow from the same share until they close.
+    await until(async () => {
+      const bytes = (await scrape(broker))('weir_cache_limit_bytes{cache="queueBatchCache"}')
+      return bytes === (13 * 24 * MIB) / 32 ? undefined : `the cache may use only ${bytes} bytes`
+    })
     const started = new Set<string>()
     const resumed = deferred<void>()
     let jobs = 0
