@@ -118,7 +118,7 @@ export class Subscription {
       const reason = (error as WeirError).message
       this.#deps.logger.warn('subscription ended without its final commit or handover', { group, clientId, reason })
       if (cause === undefined) return
-      const message = `${cause.message}; the handover failed, so acknowledged records may be redelivered`
+      const message = `${cause.message}; the final commit or handover failed, so acknowledged records may be redelivered`
       this.#failure = { ...cause, message }
     })
   }

@@ -71,6 +71,7 @@ export class WeirGroupConsumer implements GroupConsumer {
   /** Settles when the member has left the group. Set by `close` or after a fatal error. */
   #leaving: Promise<void> | undefined
   #isClosed = false
+  #isHolding = false
   #startOf: (partition: TopicPartition) => Position = () => this.#settings.from
   #chunkEvents: ChunkMemberEvents | undefined
   readonly #released: Promise<void> | undefined
@@ -99,7 +100,11 @@ export class WeirGroupConsumer implements GroupConsumer {
       coordinator: new CoordinatorTimeout(lifetime, this.#settings, cluster.timeoutMs, failed),
       owned: () => [...this.#reader.partitions, ...this.#lookup.pending],
       rebalance: (revoked, assigned) => this.#rebalance(revoked, assigned),
-      lost: () => this.#chunkEvents?.lost(),
+      lost: () => {
+        this.#chunkEvents?.lost()
+        // Otherwise, the hold would be reported as successful, or apply to a new member that nobody can release.
+        if (this.#isHolding) this.#reader.end()
+      },
       failed
     })
     if (previousMemberId === undefined) this.#membership.start()
@@ -162,6 +167,7 @@ export class WeirGroupConsumer implements GroupConsumer {
       commit: () => this.#offsets.commit(),
       rewind: () => this.#offsets.rewindUnprocessed(),
       hold: async (clientId, rebalanceTimeoutMs) => {
+        this.#isHolding = true
         await this.#offsets.commit()
         await this.#membership.detach({ clientId, rebalanceTimeoutMs })
       },
@@ -282,7 +288,7 @@ export class WeirGroupConsumer implements GroupConsumer {
    */
   #revokeWhenIdle(partitions: readonly FetchedPartition[]): Promise<void> {
     const events = this.#chunkEvents
-    // The reader of chunks knows itself when it is idle.
+    // A subscription tracks its own acks, and reports when it is idle.
     if (events !== undefined)
       return this.#runHandover(() => events.revoking(partitions).then(() => this.#revoke(partitions)))
     return new Promise((resolve) => {

@@ -255,6 +255,28 @@ describe('a planned restart', () => {
       expect(world.nowMs - startMs).to.be.within(8_500, 12_000)
     }))
 
+  it('reports the partitions as lost if the member is removed just before its hold', () =>
+    groupScenario(19, 100, async (scenario) => {
+      const { cluster, join, weir, world } = scenario
+      const probe = join('probe', { broker: 1, handlerMs: 0, untilEnd: true, reconnects: false })
+      await world.until(() => probe.ends.length > 0, 10_000)
+      await produce(weir, TOPIC, ['slow'])
+      const { coordinator } = await weir.admin.describeGroup(GROUP)
+      const broker = (coordinator % 3) + 1
+      const member = join('a', { broker, handlerMs: 600_000, reconnects: false, ...RECOMMENDED })
+      await world.sleep(3_000)
+      const stopped = stop(scenario, cluster.node(`b${broker}`))
+      await world.sleep(3_800)
+      // The coordinator removes a member without a connection. The entry broker learns of it only when it rejoins.
+      const heal = cluster.split([`b${broker}`], [`b${coordinator}`])
+      cluster.network.reset(`b${broker}`, `b${coordinator}`)
+      await world.sleep(1_000)
+      heal()
+      await stopped
+      await world.sleep(1_000)
+      expect([member.events.at(-1), await clientIds(scenario)]).to.deep.equal(['lost 0,1', []])
+    }))
+
   it('says so if the final commit fails', () =>
     groupScenario(18, 1_000, async (scenario) => {
       const { cluster, join, world } = scenario
