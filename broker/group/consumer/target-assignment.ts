@@ -6,7 +6,7 @@ import { StringMap, StringSet } from '../../../src/lib/base/string-map.ts'
 import { topicByName, type MetadataImage } from '../../../src/lib/metadata/image.ts'
 import { ASSIGNORS, DEFAULT_ASSIGNOR } from './assignor-registry.ts'
 import type { ConsumerState } from './consumer-state.ts'
-import { intersection, union, type Partitions } from './partition-sets.ts'
+import type { Partitions } from './partition-sets.ts'
 import { subscriberKey, type RegexPermissions } from './regex-permissions.ts'
 
 /** Returns the new target assignment of each member, keyed by member id. */
@@ -16,7 +16,10 @@ export function assignPartitions(
   permissions: RegexPermissions
 ): ReadonlyMap<string, Partitions> {
   const topicIdsBySubscription = new StringMap<readonly string[]>()
-  const members = [...state.members.values()].map(({ current, id, metadata, target }) => {
+  const all = [...state.members.values()]
+  // A held member cannot take partitions, so its target is empty. It still owns those that it has until it is released.
+  const active = all.filter(({ metadata }) => !metadata.clientId.startsWith(HELD_CLIENT_ID_PREFIX))
+  const members = active.map(({ id, metadata, target }) => {
     const { instanceId, subscribedTopicNames, subscribedTopicRegex: expression } = metadata
     const names = subscribedTopicNames.filter((name) => image.topicIdByName.has(name))
     const subscription = JSON.stringify([expression, names, subscriberKey(metadata)])
@@ -25,13 +28,11 @@ export function assignPartitions(
         ...new Set([...names, ...permissions.topicsOf(state, metadata)].map((name) => image.topicIdByName.get(name)))
       ].filter((topicId) => topicId !== undefined)
     )
-    // A held member can neither take nor release a partition, so only those that it owns are worth keeping.
-    const previous = metadata.clientId.startsWith(HELD_CLIENT_ID_PREFIX)
-      ? intersection(target, union(current.assignedPartitions, current.partitionsPendingRevocation))
-      : target
-    return { id, instanceId, topicIds, previous }
+    return { id, instanceId, topicIds, previous: target }
   })
-  return ASSIGNORS.get(chosenAssignor(state))!(members, (topicId) => image.topics.get(topicId)?.partitions.length ?? 0)
+  const countOf = (topicId: string) => image.topics.get(topicId)?.partitions.length ?? 0
+  const targets = ASSIGNORS.get(chosenAssignor(state))!(members, countOf)
+  return new Map(all.map(({ id }) => [id, targets.get(id) ?? []]))
 }
 
 export function chosenAssignor({ members }: ConsumerState): string {

@@ -242,6 +242,20 @@ describe('a planned restart', () => {
       }))
   }
 
+  it('gives a held member none of the partitions that become free', () =>
+    groupScenario(20, 100, async (scenario) => {
+      const { applied, cluster, join, weir, world } = scenario
+      join('a', { broker: 1, handlerMs: 200_000, ...RECOMMENDED })
+      await world.sleep(3_000)
+      await stop(scenario, cluster.node('b1'))
+      join('b', { broker: 2, handlerMs: 0, ...RECOMMENDED })
+      await weir.admin.addPartitions(TOPIC, 6, { force: true })
+      await world.sleep(2_000)
+      for (const partition of [2, 3, 4, 5]) await produce(weir, TOPIC, ['new'], partition)
+      await world.sleep(5_000)
+      expect(applied.map(({ partition }) => partition)).to.have.members([2, 3, 4, 5])
+    }))
+
   it('holds a frozen member only until its session expires', () =>
     groupScenario(12, 100, async ({ cluster, join, world }) => {
       const options = { handlerMs: 100, skips: true, ...RECOMMENDED }
