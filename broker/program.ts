@@ -1,5 +1,7 @@
 // Adapts the broker to the `NodeProgram` interface, through which a node process starts, monitors and stops it.
 
+import { getHeapStatistics } from 'node:v8'
+
 import { BROKER_KEYS } from '../src/lib/config/keys.ts'
 import { ConsoleGateway } from '../src/web/console/gateway/gateway.ts'
 import type { NodeProgram } from '../src/lib/node/run.ts'
@@ -24,6 +26,7 @@ export const brokerProgram: NodeProgram<typeof BROKER_KEYS> = {
       httpAddress,
       findLocalHost,
       memoryLimitBytes: memoryLimitBytes(),
+      heapLimitBytes: getHeapStatistics().heap_size_limit,
       processes: supervisedProcesses(),
       onRejected: () => notifySupervisor('rejected'),
       cleaning: cleaningThread(),

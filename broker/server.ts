@@ -47,7 +47,7 @@ import { VotersFile } from './wiring/voters-file.ts'
 import { createReplication, type Replication } from './wiring/replication.ts'
 import { sampleBrokerMetrics } from './wiring/sampled-metrics.ts'
 import { createSecurity, type Security } from './wiring/security.ts'
-import { budgetBytes, createMemoryBudget } from './wiring/memory.ts'
+import { createMemoryBudget } from './wiring/memory.ts'
 
 const CLOSE_GRACE_MS = 500
 /** How long a broker that has lost its data directory waits for the controller to fence it. */
@@ -103,6 +103,8 @@ export interface BrokerOptions {
   readonly search?: SearchBatches | undefined
   /** The memory that the process may use, from which the default budget is derived. Default: unlimited. */
   readonly memoryLimitBytes?: number
+  /** The limit of the JavaScript heap. Default: unlimited. */
+  readonly heapLimitBytes?: number
   /** The number of brokers that share this host's memory, volume and rate limits. Default: 1. */
   readonly processes?: number | undefined
   /** Called before the broker exits because the controller has permanently rejected it. */
@@ -185,11 +187,7 @@ async function createComponents(
   const config = live.values
   const { clock, disk, logger, metrics, onInternalError, timers } = ports
   const watchdog = new DiskWatchdog({ ...ports, dir: config['data.dir'], timeoutMs: () => config['log.io.timeout.ms'] })
-  const memory = createMemoryBudget(
-    budgetBytes(config['memory.budget.bytes'], options.memoryLimitBytes, live.processes),
-    ports,
-    config['remote.storage.url'] !== ''
-  )
+  const memory = createMemoryBudget(live, ports, options)
   const logs = await openLogs(
     live,
     { ...ports, disk: watchdog.disk },

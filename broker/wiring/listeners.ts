@@ -295,6 +295,7 @@ function createClientHandlers(
       kafka,
       remote: backends.remote,
       holds: backends.holds,
+      tables: backends.memory.tables,
       usage: backends.usage
     }),
     ...transactionService({

@@ -1,19 +1,32 @@
 // Creates a broker's memory budget, and reports its use.
 
 import { MemoryBudget } from '../../src/lib/base/memory/memory-budget.ts'
+import type { TableMemory } from '../../src/lib/base/memory/table-budget.ts'
 import { MEMORY_BUDGET_BYTES_MIN } from '../../src/lib/config/host-budgets.ts'
 import { BROKER_KEYS, type BrokerConfig } from '../../src/lib/config/keys.ts'
+import type { LiveConfig } from '../../src/lib/config/live-config.ts'
 import type { Ports } from '../../src/lib/ports.ts'
 
 const MIB = 1024 * 1024
 /** A larger budget would only let stalled clients hold more. */
 const DEFAULT_BYTES_MAX = 2048 * MIB
+/** The part of the heap limit that the young generation and an idle broker use. */
+const HEAP_RESERVED_BYTES = 48 * MIB
+const TABLE_HEAP_BYTES_MIN = 4 * MIB
 const LOG_INTERVAL_MS = 1_000
 
 /** `configured` is memory.budget.bytes, and `limitBytes` is the usable memory. `processes` brokers share both. */
 export function budgetBytes(configured: number, limitBytes = Infinity, processes = 1): number {
   const bytes = configured < 0 ? Math.min(limitBytes / 2 / processes, DEFAULT_BYTES_MAX) : configured / processes
   return Math.max(Math.floor(bytes), MEMORY_BUDGET_BYTES_MIN)
+}
+
+/** The tables get at most half of the heap, which leaves room for garbage, and a quarter of the usable memory. */
+export function tableMemory(limitBytes = 0, heapLimitBytes = Infinity, processes = 1): TableMemory {
+  return {
+    heapBytes: Math.max((heapLimitBytes - HEAP_RESERVED_BYTES) / 2, TABLE_HEAP_BYTES_MIN),
+    machineBytes: limitBytes / 4 / processes
+  }
 }
 
 /** A cache size that the operator chose takes precedence over a budget that was only derived. */
@@ -28,10 +41,13 @@ export function tailCacheBytes(
 }
 
 export function createMemoryBudget(
-  bytes: number,
+  { processes, values: config }: LiveConfig<typeof BROKER_KEYS>,
   { clock, logger, metrics, timers }: Ports,
-  hasBucket = false
+  { heapLimitBytes, memoryLimitBytes }: { readonly heapLimitBytes?: number; readonly memoryLimitBytes?: number }
 ): MemoryBudget {
+  const bytes = budgetBytes(config['memory.budget.bytes'], memoryLimitBytes, processes)
+  const hasBucket = config['remote.storage.url'] !== ''
+  const forTables = tableMemory(memoryLimitBytes, heapLimitBytes, processes)
   let loggedMs = -Infinity
   const onEvicted = (peer: string) => {
     metrics.count('weir_memory_evictions_total')
@@ -39,7 +55,7 @@ export function createMemoryBudget(
     loggedMs = clock.monotonicMs()
     logger.warn('memory.budget.bytes is exhausted, closing a stalled connection', { peer, budgetBytes: bytes })
   }
-  const budget = new MemoryBudget({ clock, timers }, bytes, onEvicted, hasBucket)
+  const budget = new MemoryBudget({ clock, timers }, bytes, onEvicted, hasBucket, forTables)
   metrics.onScrape((samples) => {
     for (const [pool, { limitBytes, usedBytes, waitingCount }] of Object.entries(budget.pools)) {
       samples.add('weir_memory_limit_bytes', limitBytes, { pool })
@@ -49,6 +65,14 @@ export function createMemoryBudget(
     for (const [cache, size] of budget.caches.sizes) {
       samples.add('weir_cache_limit_bytes', size.bytesMax, { cache })
       samples.add('weir_cache_used_bytes', size.bytes, { cache })
+    }
+    for (const { table, ...usage } of budget.tables.usage) {
+      samples.add('weir_table_entries', usage.entries, { table })
+      samples.add('weir_table_used_bytes', usage.bytes, { table })
+      samples.add('weir_table_limit_bytes', usage.limitBytes, { table })
+      samples.add('weir_table_limit_ratio', usage.ratio, { table })
+      samples.add('weir_table_evictions_total', usage.evictions, { table })
+      samples.add('weir_table_rejections_total', usage.rejections, { table })
     }
   })
   return budget

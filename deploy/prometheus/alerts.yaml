@@ -77,6 +77,16 @@ groups:
           next_step: Raise the open file limit, `memory.budget.bytes`, `max.connections` or `max.connections.per.ip`.
           runbook: docs/troubleshooting.md#too-many-open-files
 
+      - alert: WeirTableFull
+        expr: max by (job, instance, table) (weir_table_limit_ratio) >= 0.8
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Clients have nearly filled a broker's table of producers, groups or other state.
+          description: Table {{ $labels.table }} on {{ $labels.instance }} is at {{ $value | humanizePercentage }} of its limit.
+          next_step: Run `weir cluster health`, which names the cause.
+          runbook: docs/reference/limits.md#tables
+
       - alert: WeirMemoryBudgetExhausted
         expr: max by (job, instance) (weir_memory_waiting) > 0
         for: 5m

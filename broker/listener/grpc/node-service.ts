@@ -3,6 +3,7 @@
 
 import type { Access } from '../../../src/lib/access/authorizer.ts'
 import { authorizedUnary } from '../../../src/lib/access/cluster-methods.ts'
+import type { TableBudget } from '../../../src/lib/base/memory/table-budget.ts'
 import { isStalled, STALL_MS } from '../../../src/lib/base/stall.ts'
 import { OWN_RELEASE } from '../../../src/lib/metadata/feature-level.ts'
 import type { Handler } from '../../../src/lib/ports.ts'
@@ -27,6 +28,7 @@ export interface NodeServiceDependencies {
   readonly readiness: BrokerReadiness
   readonly replicas: ReplicaManager
   readonly holds: HoldMonitor
+  readonly tables: TableBudget
   readonly usage: UsageMeter
   readonly kafka: { readonly reachedLimit: string | undefined }
   readonly remote: { status(): BucketStatus | undefined }
@@ -40,8 +42,10 @@ export function nodeService(deps: NodeServiceDependencies): readonly Handler[] {
     authorizedUnary(deps.access, methods.node.describeNode, async (_request, { principal }) => {
       const strayReplicas = await deps.countStrays()
       const topics = deps.holds.describe(principal)
+      const tables = deps.tables.describeFull((action, name) => deps.access.isAuthorized(principal, action, name))
       return {
         ...describeNode(deps),
+        ...(tables.length > 0 && { fullTables: { tables } }),
         ...(topics.length > 0 && { held: { topics } }),
         ...(strayReplicas > 0 && { strayReplicas })
       }

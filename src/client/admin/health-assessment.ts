@@ -204,6 +204,7 @@ function noticesOf({ metadata, probes }: ClusterObservation): Condition[] {
   ]
   for (const { id, node } of probes) {
     if (node?.strayReplicas !== undefined) notices.push(condition('stray-replicas', id, node.strayReplicas))
+    for (const table of node?.fullTables ?? []) notices.push(condition('table-full', id, table))
   }
   if (colocated > 0) notices.push(condition('colocated-replicas', colocated))
   if (singleHostIsr > 0) notices.push(condition('single-host-isr', singleHostIsr))

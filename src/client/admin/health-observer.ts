@@ -137,6 +137,7 @@ export class HealthObserver {
         ...(usage && { usage }),
         ...(bucket && { bucket }),
         ...(heldTopics && { heldTopics }),
+        ...(node.fullTables && { fullTables: node.fullTables.tables }),
         ...(strayReplicas > 0 && { strayReplicas })
       }
     }

@@ -50,6 +50,21 @@ export interface NodeStatus {
   readonly bucket?: BucketStatus | undefined
   /** Up to 10 topics in which holds keep records on this broker, if any, with the most urgent first. */
   readonly heldTopics?: readonly HeldTopic[] | undefined
+  /** The tables of a broker that are at 80% of their limit or more, if any. */
+  readonly fullTables?: readonly FullTable[] | undefined
+}
+
+/** A table that clients can make grow, and that is at or near its limit. */
+export interface FullTable {
+  /** The name, such as `producers`, `groups` or `transactionalIds`. Future releases may add names. */
+  readonly table: string
+  readonly entries: number
+  /** The fraction of the limit that is in use. It can exceed 1. */
+  readonly ratio: number
+  /** The limit in words, such as `max.groups=100000`. */
+  readonly limit: string
+  /** What fills the table, or '' if that is unknown. */
+  readonly cause: string
 }
 
 export interface BucketStatus {

@@ -1,6 +1,7 @@
 // The part of the catalog of findings that a health report can contain. `admin/health-assessment.ts` detects them.
 
 import { conflictText, jobLossText, lossText } from '../../lib/base/loss-text.ts'
+import { CLIENT_TABLES, type FullTable, type TableName } from '../../lib/base/memory/table-budget.ts'
 import { decodeMismatch } from '../../lib/base/mismatch-message.ts'
 import { bytesText, countText } from '../../lib/base/quantities.ts'
 import { command } from '../../lib/base/shell-word.ts'
@@ -404,6 +405,22 @@ export const HEALTH_FINDINGS = {
       text: 'total' in loss ? `the unacknowledged losses of jobs total ${loss.total}` : jobLossText(loss),
       remedy: 'see `weir loss list`'
     })
+  },
+  // A full table is not a problem, because the clients that it already knows keep working.
+  'table-full': {
+    category: 'notice',
+    severity: 'warning',
+    meaning: 'Clients have filled a [table](reference/limits.md#tables) of a broker to 80% of its limit',
+    alerts: ['WeirTableFull'],
+    describe: (id: number, { cause, entries, limit, ratio, table }: Omit<FullTable, 'table'> & { table: string }) => {
+      // A later release may report a table that this one does not know.
+      const known = Object.hasOwn(CLIENT_TABLES, table) ? CLIENT_TABLES[table as TableName] : undefined
+      const usage = `the table of ${known?.noun ?? table} on broker ${id} has ${countText(entries, 'entry', 'entries')}`
+      return {
+        text: `${usage}, ${Math.floor(ratio * 100)}% of ${limit}${cause === '' ? '' : ` (${cause})`}`,
+        remedy: `${known?.remedy ?? 'find the client that fills it'}, or raise that limit`
+      }
+    }
   },
   'stray-replicas': {
     category: 'notice',

@@ -99,6 +99,24 @@ export const BROKER_METRICS: readonly MetricRow[] = [
   gauge('weir_remote_cache_bytes', 'Size of the cache for reads from the bucket.', []),
   gauge('weir_cache_limit_bytes', 'Current limit of a cache within the memory budget.', ['cache']),
   gauge('weir_cache_used_bytes', 'Size of a cache.', ['cache']),
+  gauge('weir_table_entries', 'Number of entries in a table that clients can make grow.', ['table']),
+  gauge('weir_table_used_bytes', 'Estimated size of a table.', ['table']),
+  gauge('weir_table_limit_bytes', "A table's share of the memory budget.", ['table']),
+  gauge('weir_table_limit_ratio', "Fraction in use of a table's share, or of its setting if that is higher.", [
+    'table'
+  ]),
+  {
+    name: 'weir_table_evictions_total',
+    kind: 'counter',
+    labels: ['table'],
+    help: 'Total number of idle entries that a full table has evicted.'
+  },
+  {
+    name: 'weir_table_rejections_total',
+    kind: 'counter',
+    labels: ['table'],
+    help: 'Total number of requests that a full table has rejected.'
+  },
   gauge('weir_memory_limit_bytes', 'Size of a pool of the memory budget.', ['pool']),
   gauge('weir_memory_used_bytes', 'Bytes that clients hold in a pool of the memory budget.', ['pool']),
   gauge('weir_memory_waiting', 'Number of requests and reads that wait for a pool of the memory budget.', ['pool']),

@@ -4,6 +4,7 @@ import { status as grpcStatus } from '@grpc/grpc-js'
 import protobuf from 'protobufjs'
 
 import { errorName, ErrorCode, isRetriable, type ErrorName } from '../../../src/lib/base/error-code.ts'
+import { CLIENT_TABLES } from '../../../src/lib/base/memory/table-budget.ts'
 import { ADMIN_KEYS } from '../../../src/lib/config/admin-keys.ts'
 import { DELETION_SETTINGS } from '../../../src/lib/config/deletion-settings.ts'
 import {
@@ -72,6 +73,16 @@ export const GENERATED_SECTIONS: Readonly<Record<string, () => string>> = {
   'cluster-metrics': () => metricsTable(ACTIVE_CONTROLLER_METRICS),
   'broker-metrics': () => metricsTable(BROKER_METRICS),
   ...FINDING_SECTIONS,
+  'client-tables': () =>
+    table(
+      ['`table`', 'Entries', 'Limit', 'When full'],
+      Object.entries(CLIENT_TABLES).map(([name, row]) => [
+        code(name),
+        row.noun.replace(/^./, (first) => first.toUpperCase()),
+        `${row.share}/32${'setting' in row ? `, and ${code(row.setting)}` : ''}`,
+        row.whenFull
+      ])
+    ),
   alerts: () =>
     table(
       ['Alert', 'Severity', 'Condition', 'For', 'Next step', 'Findings'],

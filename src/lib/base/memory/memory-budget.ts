@@ -1,4 +1,4 @@
-// Divides a broker's memory budget between requests, responses and caches, for all of its listeners.
+// Divides a broker's memory budget between requests, responses, caches and tables, for all of its listeners.
 //
 // The budget cannot deadlock. A request is reserved whole, so a partly received one needs no more memory. A request may
 // wait for response memory, but that is a separate pool, whose leases only wait for the disk and the client. Replication
@@ -7,6 +7,7 @@
 import { CacheBudget } from './cache-budget.ts'
 import { ClientMemory, type Pools } from './client-memory.ts'
 import { MemoryPool, type MemoryDependencies } from './memory-pool.ts'
+import { TableBudget, type TableMemory } from './table-budget.ts'
 import { WindowBudget } from './window-budget.ts'
 
 /** The shares in 32nds. With a budget of 512 MiB and no bucket, two requests of 100 MiB fit. */
@@ -20,6 +21,7 @@ export class MemoryBudget {
   /** HTTP/2 windows borrow from the share for large requests. */
   readonly windows: WindowBudget
   readonly caches = new CacheBudget(() => this.#spareBytes())
+  readonly tables: TableBudget
   /** The cache for remote reads. A broker with a bucket takes it from the share for responses. */
   readonly remoteCacheBytes: number
   /**
@@ -29,8 +31,15 @@ export class MemoryBudget {
   readonly remoteTransferBytes: number
   readonly #onEvicted: (peer: string) => void
 
-  constructor(deps: MemoryDependencies, bytes: number, onEvicted: (peer: string) => void, hasBucket = false) {
+  constructor(
+    deps: MemoryDependencies,
+    bytes: number,
+    onEvicted: (peer: string) => void,
+    hasBucket = false,
+    tableMemory?: TableMemory
+  ) {
     this.bytes = bytes
+    this.tables = new TableBudget(bytes, tableMemory)
     this.remoteCacheBytes = Math.min(Math.floor(this.shareOf('responses') / 2), REMOTE_CACHE_BYTES_MAX)
     this.remoteTransferBytes = Math.min(Math.floor((bytes * 6) / 32), REMOTE_TRANSFER_BYTES_MAX)
     this.#onEvicted = onEvicted

@@ -139,6 +139,8 @@ import type { FinalizeUpgradeRequest as _weir_v1_FinalizeUpgradeRequest, Finaliz
 import type { FinalizeUpgradeResponse as _weir_v1_FinalizeUpgradeResponse, FinalizeUpgradeResponse__Output as _weir_v1_FinalizeUpgradeResponse__Output } from './weir/v1/FinalizeUpgradeResponse.ts';
 import type { FollowSchemasChange as _weir_v1_FollowSchemasChange, FollowSchemasChange__Output as _weir_v1_FollowSchemasChange__Output } from './weir/v1/FollowSchemasChange.ts';
 import type { FollowerProgress as _weir_v1_FollowerProgress, FollowerProgress__Output as _weir_v1_FollowerProgress__Output } from './weir/v1/FollowerProgress.ts';
+import type { FullTable as _weir_v1_FullTable, FullTable__Output as _weir_v1_FullTable__Output } from './weir/v1/FullTable.ts';
+import type { FullTables as _weir_v1_FullTables, FullTables__Output as _weir_v1_FullTables__Output } from './weir/v1/FullTables.ts';
 import type { GetMetadataRequest as _weir_v1_GetMetadataRequest, GetMetadataRequest__Output as _weir_v1_GetMetadataRequest__Output } from './weir/v1/GetMetadataRequest.ts';
 import type { GetMetadataResponse as _weir_v1_GetMetadataResponse, GetMetadataResponse__Output as _weir_v1_GetMetadataResponse__Output } from './weir/v1/GetMetadataResponse.ts';
 import type { Header as _weir_v1_Header, Header__Output as _weir_v1_Header__Output } from './weir/v1/Header.ts';
@@ -447,6 +449,8 @@ export interface ProtoGrpcType {
       FinalizeUpgradeResponse: MessageTypeDefinition<_weir_v1_FinalizeUpgradeResponse, _weir_v1_FinalizeUpgradeResponse__Output>
       FollowSchemasChange: MessageTypeDefinition<_weir_v1_FollowSchemasChange, _weir_v1_FollowSchemasChange__Output>
       FollowerProgress: MessageTypeDefinition<_weir_v1_FollowerProgress, _weir_v1_FollowerProgress__Output>
+      FullTable: MessageTypeDefinition<_weir_v1_FullTable, _weir_v1_FullTable__Output>
+      FullTables: MessageTypeDefinition<_weir_v1_FullTables, _weir_v1_FullTables__Output>
       GetMetadataRequest: MessageTypeDefinition<_weir_v1_GetMetadataRequest, _weir_v1_GetMetadataRequest__Output>
       GetMetadataResponse: MessageTypeDefinition<_weir_v1_GetMetadataResponse, _weir_v1_GetMetadataResponse__Output>
       Header: MessageTypeDefinition<_weir_v1_Header, _weir_v1_Header__Output>

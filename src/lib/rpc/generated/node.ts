@@ -8,6 +8,8 @@ import type { ConfigEntry as _weir_v1_ConfigEntry, ConfigEntry__Output as _weir_
 import type { DamagedRange as _weir_v1_DamagedRange, DamagedRange__Output as _weir_v1_DamagedRange__Output } from './weir/v1/DamagedRange.ts';
 import type { DescribeNodeRequest as _weir_v1_DescribeNodeRequest, DescribeNodeRequest__Output as _weir_v1_DescribeNodeRequest__Output } from './weir/v1/DescribeNodeRequest.ts';
 import type { DescribeNodeResponse as _weir_v1_DescribeNodeResponse, DescribeNodeResponse__Output as _weir_v1_DescribeNodeResponse__Output } from './weir/v1/DescribeNodeResponse.ts';
+import type { FullTable as _weir_v1_FullTable, FullTable__Output as _weir_v1_FullTable__Output } from './weir/v1/FullTable.ts';
+import type { FullTables as _weir_v1_FullTables, FullTables__Output as _weir_v1_FullTables__Output } from './weir/v1/FullTables.ts';
 import type { Header as _weir_v1_Header, Header__Output as _weir_v1_Header__Output } from './weir/v1/Header.ts';
 import type { HeldTopic as _weir_v1_HeldTopic, HeldTopic__Output as _weir_v1_HeldTopic__Output } from './weir/v1/HeldTopic.ts';
 import type { HeldTopics as _weir_v1_HeldTopics, HeldTopics__Output as _weir_v1_HeldTopics__Output } from './weir/v1/HeldTopics.ts';
@@ -33,6 +35,8 @@ export interface ProtoGrpcType {
       DamagedRange: MessageTypeDefinition<_weir_v1_DamagedRange, _weir_v1_DamagedRange__Output>
       DescribeNodeRequest: MessageTypeDefinition<_weir_v1_DescribeNodeRequest, _weir_v1_DescribeNodeRequest__Output>
       DescribeNodeResponse: MessageTypeDefinition<_weir_v1_DescribeNodeResponse, _weir_v1_DescribeNodeResponse__Output>
+      FullTable: MessageTypeDefinition<_weir_v1_FullTable, _weir_v1_FullTable__Output>
+      FullTables: MessageTypeDefinition<_weir_v1_FullTables, _weir_v1_FullTables__Output>
       Header: MessageTypeDefinition<_weir_v1_Header, _weir_v1_Header__Output>
       HeldTopic: MessageTypeDefinition<_weir_v1_HeldTopic, _weir_v1_HeldTopic__Output>
       HeldTopics: MessageTypeDefinition<_weir_v1_HeldTopics, _weir_v1_HeldTopics__Output>

@@ -63,6 +63,8 @@ import type { ExportedQueueState as _weir_v1_ExportedQueueState, ExportedQueueSt
 import type { FailedSettlement as _weir_v1_FailedSettlement, FailedSettlement__Output as _weir_v1_FailedSettlement__Output } from './weir/v1/FailedSettlement.ts';
 import type { FetchOffsetsRequest as _weir_v1_FetchOffsetsRequest, FetchOffsetsRequest__Output as _weir_v1_FetchOffsetsRequest__Output } from './weir/v1/FetchOffsetsRequest.ts';
 import type { FetchOffsetsResponse as _weir_v1_FetchOffsetsResponse, FetchOffsetsResponse__Output as _weir_v1_FetchOffsetsResponse__Output } from './weir/v1/FetchOffsetsResponse.ts';
+import type { FullTable as _weir_v1_FullTable, FullTable__Output as _weir_v1_FullTable__Output } from './weir/v1/FullTable.ts';
+import type { FullTables as _weir_v1_FullTables, FullTables__Output as _weir_v1_FullTables__Output } from './weir/v1/FullTables.ts';
 import type { GroupCopy as _weir_v1_GroupCopy, GroupCopy__Output as _weir_v1_GroupCopy__Output } from './weir/v1/GroupCopy.ts';
 import type { GroupCopyOffset as _weir_v1_GroupCopyOffset, GroupCopyOffset__Output as _weir_v1_GroupCopyOffset__Output } from './weir/v1/GroupCopyOffset.ts';
 import type { GroupCopyResult as _weir_v1_GroupCopyResult, GroupCopyResult__Output as _weir_v1_GroupCopyResult__Output } from './weir/v1/GroupCopyResult.ts';
@@ -284,6 +286,8 @@ export interface ProtoGrpcType {
       FailedSettlement: MessageTypeDefinition<_weir_v1_FailedSettlement, _weir_v1_FailedSettlement__Output>
       FetchOffsetsRequest: MessageTypeDefinition<_weir_v1_FetchOffsetsRequest, _weir_v1_FetchOffsetsRequest__Output>
       FetchOffsetsResponse: MessageTypeDefinition<_weir_v1_FetchOffsetsResponse, _weir_v1_FetchOffsetsResponse__Output>
+      FullTable: MessageTypeDefinition<_weir_v1_FullTable, _weir_v1_FullTable__Output>
+      FullTables: MessageTypeDefinition<_weir_v1_FullTables, _weir_v1_FullTables__Output>
       GroupCopy: MessageTypeDefinition<_weir_v1_GroupCopy, _weir_v1_GroupCopy__Output>
       GroupCopyOffset: MessageTypeDefinition<_weir_v1_GroupCopyOffset, _weir_v1_GroupCopyOffset__Output>
       GroupCopyResult: MessageTypeDefinition<_weir_v1_GroupCopyResult, _weir_v1_GroupCopyResult__Output>

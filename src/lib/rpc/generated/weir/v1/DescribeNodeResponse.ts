@@ -5,6 +5,7 @@ import type { JoinStatus as _weir_v1_JoinStatus, JoinStatus__Output as _weir_v1_
 import type { BrokerUsage as _weir_v1_BrokerUsage, BrokerUsage__Output as _weir_v1_BrokerUsage__Output } from '../../weir/v1/BrokerUsage.ts';
 import type { BucketStatus as _weir_v1_BucketStatus, BucketStatus__Output as _weir_v1_BucketStatus__Output } from '../../weir/v1/BucketStatus.ts';
 import type { HeldTopics as _weir_v1_HeldTopics, HeldTopics__Output as _weir_v1_HeldTopics__Output } from '../../weir/v1/HeldTopics.ts';
+import type { FullTables as _weir_v1_FullTables, FullTables__Output as _weir_v1_FullTables__Output } from '../../weir/v1/FullTables.ts';
 
 export interface DescribeNodeResponse {
   'kind'?: (string);
@@ -25,6 +26,7 @@ export interface DescribeNodeResponse {
   'reachedConnectionLimit'?: (string);
   'bucket'?: (_weir_v1_BucketStatus | null);
   'held'?: (_weir_v1_HeldTopics | null);
+  'fullTables'?: (_weir_v1_FullTables | null);
   '_version'?: "version";
   '_maxFeatureLevel'?: "maxFeatureLevel";
   '_join'?: "join";
@@ -33,6 +35,7 @@ export interface DescribeNodeResponse {
   '_strayReplicas'?: "strayReplicas";
   '_bucket'?: "bucket";
   '_held'?: "held";
+  '_fullTables'?: "fullTables";
 }
 
 export interface DescribeNodeResponse__Output {
@@ -54,6 +57,7 @@ export interface DescribeNodeResponse__Output {
   'reachedConnectionLimit'?: (string);
   'bucket'?: (_weir_v1_BucketStatus__Output | null);
   'held'?: (_weir_v1_HeldTopics__Output | null);
+  'fullTables'?: (_weir_v1_FullTables__Output | null);
   '_version'?: "version";
   '_maxFeatureLevel'?: "maxFeatureLevel";
   '_join'?: "join";
@@ -62,4 +66,5 @@ export interface DescribeNodeResponse__Output {
   '_strayReplicas'?: "strayReplicas";
   '_bucket'?: "bucket";
   '_held'?: "held";
+  '_fullTables'?: "fullTables";
 }

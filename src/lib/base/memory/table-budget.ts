@@ -1,0 +1,160 @@
+// Lists the tables of a broker that clients can make grow, and gives each a share of the memory budget.
+//
+// Unlike a cache, a table holds state that cannot be read again, so each has its own rule for what it may evict.
+
+interface TableDeclaration {
+  /** The table's limit in 32nds of the budget. All shares together are at most `SHARES_TOTAL`. */
+  readonly share: number
+  /** The plural for its entries in messages. */
+  readonly noun: string
+  /** The setting that also limits the number of entries. */
+  readonly setting?: string
+  /** What happens at the limit, as Markdown for the manual. */
+  readonly whenFull: string
+  /** The advice of the health finding, as a clause without a final period. */
+  readonly remedy: string
+}
+
+/** The names are values of the `table` label in the metrics. */
+export const CLIENT_TABLES = {
+  producers: {
+    share: 6,
+    noun: 'producer states',
+    whenFull: 'The longest idle producers are evicted',
+    remedy: 'reuse one producer instead of creating one for each request'
+  },
+
+  groups: {
+    share: 4,
+    noun: 'groups',
+    setting: 'max.groups',
+    whenFull: 'New groups are rejected',
+    remedy: 'reuse group ids, and delete the groups that are no longer needed'
+  },
+  transactionalIds: {
+    share: 3,
+    noun: 'transactional ids',
+    setting: 'max.transactional.ids',
+    whenFull: 'New ids are rejected',
+    remedy: 'reuse transactional ids instead of generating one for each producer'
+  }
+} as const satisfies Record<string, TableDeclaration>
+
+export type TableName = keyof typeof CLIENT_TABLES
+
+export const SHARES_TOTAL = 16
+/** Health reports a table from this fraction of a limit on. The alert WeirTableFull has the same threshold. */
+const NEARLY_FULL = 0.8
+
+/** Tells whether the caller of a health check may know the name of a resource. */
+export type MaySee = (action: 'describeTopic' | 'describeGroup' | 'describeTransaction', name: string) => boolean
+
+/** The getters must be cheap, because `hasRoom` may read them for each new entry. */
+export interface ClientTable {
+  readonly entries: number
+  /** An estimate of the memory that the entries use. */
+  readonly bytes: number
+  /** The value of the table's `setting`. */
+  readonly entriesMax?: number
+  /** Says what fills the table in a clause, such as "90% are in topic orders". Only called while it is nearly full. */
+  describeCause?(maySee: MaySee): string | undefined
+}
+
+export interface TableUsage {
+  readonly table: TableName
+  readonly entries: number
+  readonly bytes: number
+  readonly limitBytes: number
+  /** The fraction in use of `limitBytes`, or of the table's setting if that is higher. It can exceed 1. */
+  readonly ratio: number
+  readonly evictions: number
+  readonly rejections: number
+}
+
+export interface FullTable {
+  readonly table: TableName
+  readonly entries: number
+  readonly ratio: number
+  /** The setting that limits the table, with its value. */
+  readonly limit: string
+  readonly cause: string
+}
+
+/** The memory that the tables may use, where that differs from what the budget implies. */
+export interface TableMemory {
+  /** The most that the JavaScript heap can give them. It scales the shares down if they exceed it. */
+  readonly heapBytes?: number | undefined
+  /** What the machine can give them. Tables may exceed their limits until all together reach this. */
+  readonly machineBytes?: number | undefined
+}
+
+export class TableBudget {
+  readonly #budgetBytes: number
+  /** The memory that the shares divide. */
+  readonly #sharedBytes: number
+  readonly #ceilingBytes: number
+  readonly #tables = new Map<TableName, { readonly table: ClientTable; evictions: number; rejections: number }>()
+
+  constructor(budgetBytes: number, { heapBytes = Infinity, machineBytes = 0 }: TableMemory = {}) {
+    this.#budgetBytes = budgetBytes
+    this.#sharedBytes = Math.min((budgetBytes * SHARES_TOTAL) / 32, heapBytes)
+    this.#ceilingBytes = Math.min(machineBytes, heapBytes)
+  }
+
+  add(name: TableName, table: ClientTable): void {
+    this.#tables.set(name, { table, evictions: 0, rejections: 0 })
+  }
+
+  /** The size from which a table evicts its idle entries. */
+  limitBytes(name: TableName): number {
+    return Math.floor((this.#sharedBytes * CLIENT_TABLES[name].share) / SHARES_TOTAL)
+  }
+
+  /**
+   * Returns false if a table that has nothing to evict must reject new entries for lack of memory. Beyond its limit, it
+   * may use what the machine can spare without touching the share of another table. The table checks its own setting.
+   */
+  hasRoom(name: TableName): boolean {
+    if ((this.#tables.get(name)?.table.bytes ?? 0) < this.limitBytes(name)) return true
+    let bytes = this.#sharedBytes
+    for (const [other, { table }] of this.#tables) bytes += Math.max(table.bytes - this.limitBytes(other), 0)
+    return bytes < this.#ceilingBytes
+  }
+
+  countEvictions(name: TableName, count = 1): void {
+    const added = this.#tables.get(name)
+    if (added !== undefined) added.evictions += count
+  }
+
+  countRejection(name: TableName): void {
+    const added = this.#tables.get(name)
+    if (added !== undefined) added.rejections++
+  }
+
+  get usage(): TableUsage[] {
+    return [...this.#tables].map(([name, { evictions, rejections, table }]) => {
+      const { bytes, entries, entriesMax = Infinity } = table
+      const limitBytes = this.limitBytes(name)
+      const ratio = Math.max(bytes / limitBytes, entries / entriesMax)
+      return { table: name, entries, bytes, limitBytes, ratio, evictions, rejections }
+    })
+  }
+
+  describeFull(maySee: MaySee): FullTable[] {
+    return this.usage
+      .filter(({ ratio }) => ratio >= NEARLY_FULL)
+      .map(({ bytes, entries, limitBytes, ratio, table: name }) => {
+        const { table } = this.#tables.get(name)!
+        const { setting }: TableDeclaration = CLIENT_TABLES[name]
+        const limit = ratio > bytes / limitBytes ? `${setting}=${table.entriesMax}` : this.memoryLimitText
+        return { table: name, entries, ratio, limit, cause: table.describeCause?.(maySee) ?? '' }
+      })
+  }
+
+  /** Names what determines the limits in bytes, for messages. */
+  get memoryLimitText(): string {
+    return this.#sharedBytes < (this.#budgetBytes * SHARES_TOTAL) / 32
+      ? "its share of Node.js's heap limit (--max-old-space-size)"
+      : `its share of memory.budget.bytes=${this.#budgetBytes}`
+  }
+}
