@@ -98,6 +98,18 @@ tests:
         exp_samples:
           - { labels: '{job="bad", instance="a"}', value: 1 }
 
+  - name: WeirTableFull
+    interval: 1m
+    input_series:
+      - { series: 'weir_table_limit_ratio{job="bad", instance="a", table="producers"}', values: 0.8x40 }
+      - { series: 'weir_table_limit_ratio{job="healthy", instance="a", table="producers"}', values: 0.79x40 }
+      - { series: 'weir_table_limit_ratio{job="brief", instance="a", table="groups"}', values: 0x28 1 1 1 }
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate, severity) (ALERTS{alertname="WeirTableFull", alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - { labels: '{job="bad", instance="a", table="producers"}', value: 1 }
+
   - name: WeirMemoryBudgetExhausted
     interval: 1m
     input_series:
@@ -436,18 +448,6 @@ tests:
         eval_time: 30m
         exp_samples:
           - { labels: '{job="bad", group="mail", topic="jobs"}', value: 1 }
-
-  - name: WeirTableFull
-    interval: 1m
-    input_series:
-      - { series: 'weir_table_limit_ratio{job="bad", instance="a", table="producers"}', values: 0.8x40 }
-      - { series: 'weir_table_limit_ratio{job="healthy", instance="a", table="producers"}', values: 0.79x40 }
-      - { series: 'weir_table_limit_ratio{job="brief", instance="a", table="groups"}', values: 0x28 1 1 1 }
-    promql_expr_test:
-      - expr: sum without (alertname, alertstate, severity) (ALERTS{alertname="WeirTableFull", alertstate="firing"})
-        eval_time: 30m
-        exp_samples:
-          - { labels: '{job="bad", instance="a", table="producers"}', value: 1 }
 
   - name: WeirHoldLarge
     interval: 1m
