@@ -18,14 +18,16 @@ OPTIONS = [
     ("grpc.keepalive_time_ms", 20_000),
     ("grpc.http2.max_pings_without_data", 0),
 ]
+# With retries enabled, the library can hang forever on a stream that a broker refuses while it shuts down.
+STREAM_OPTIONS = OPTIONS + [("grpc.enable_retries", 0)]
 
-def connect(address):
+def connect(address, options=OPTIONS):
     ca_file, user = os.getenv("TLS_CA_FILE"), os.getenv("AUTH_USER")
     if not ca_file:
-        return grpc.insecure_channel(address, OPTIONS)
+        return grpc.insecure_channel(address, options)
     credentials = grpc.ssl_channel_credentials(pathlib.Path(ca_file).read_bytes())
     if user:
         basic = "Basic " + base64.b64encode(f"{user}:{os.environ['AUTH_PASSWORD']}".encode()).decode()
         password = grpc.metadata_call_credentials(lambda _, send: send([("authorization", basic)], None))
         credentials = grpc.composite_channel_credentials(credentials, password)
-    return grpc.secure_channel(address, credentials, OPTIONS)
+    return grpc.secure_channel(address, credentials, options)

@@ -1,7 +1,7 @@
 """Heartbeats, reconnection and graceful shutdown for the subscriber and the worker."""
 import os, queue, signal, socket, sys, threading, time
 import grpc
-from connection import TEMPORARY_CODES, connect
+from connection import STREAM_OPTIONS, TEMPORARY_CODES, connect
 
 CLIENT_ID = f"{socket.gethostname()}-{os.getpid()}"
 SILENCE_SECONDS = 8
@@ -18,7 +18,7 @@ class Stream:
 
     def __init__(self, address, method_of, first, heartbeat):
         # A new connection lets a load balancer choose another broker.
-        self._channel = connect(address)
+        self._channel = connect(address, STREAM_OPTIONS)
         self._outbox = queue.SimpleQueue()
         self._deadline = time.monotonic() + SILENCE_SECONDS
         self._is_closed = self._is_canceled = False
