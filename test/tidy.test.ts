@@ -48,8 +48,8 @@ const IN_PRODUCTION: readonly (readonly [what: string, pattern: RegExp, exemptFi
     /Int32\(.*\bcrc32c\(|[uU]int32\(.*== crc32c\(/,
     /^src\/lib\/records\/crc32c\.ts$/
   ],
-  // Offsets and timestamps are numbers. Only the values in users' records need all 64 bits.
-  ['a bigint', /\b\d+n\b|\bBigInt\b|\bbigint\b/, /^src\/lib\/schema\//]
+  // Offsets and timestamps are numbers. Only the values and timestamps in users' records need all 64 bits.
+  ['a bigint', /\b\d+n\b|\bBigInt\b|\bbigint\b/, /^src\/lib\/(schema\/|records\/timestamp\.ts$)/]
 ]
 
 /** The server files that may start a promise without an error handler. If such a promise rejects, the process exits. */

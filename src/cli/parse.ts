@@ -163,12 +163,16 @@ function zoneOffsetMs(zone: string, atMs: number): number {
   }
 }
 
+/** Formats a timestamp in UTC. A record's may be beyond the range of `Date`. */
+export function utcText(ms: number): string {
+  const date = new Date(ms)
+  return Number.isNaN(date.getTime()) ? `${ms} ms after 1970` : date.toISOString()
+}
+
 /** Formats a timestamp in UTC, followed by the local time if that differs. */
 export function timeText(ms: number): string {
-  const date = new Date(ms)
-  if (Number.isNaN(date.getTime())) return `${ms} ms after 1970`
-  const utc = date.toISOString()
-  return date.getTimezoneOffset() === 0 ? utc : `${utc}, local time ${date.toLocaleString('sv-SE')}`
+  const [date, utc] = [new Date(ms), utcText(ms)]
+  return !date.getTimezoneOffset() ? utc : `${utc}, local time ${date.toLocaleString('sv-SE')}`
 }
 
 // ---- pairs and lists ----------------------------------------------------------------------------------------

@@ -90,10 +90,23 @@ export async function measure(inquiry: Inquiry): Promise<Measurement> {
     const waitMs = WAITS_MS[tries] ?? Infinity
     if (isComplete || isStuck || clock.monotonicMs() + waitMs > deadlineMs) {
       const unused = names === undefined && round.catalog !== undefined ? unusedPatterns(manager.mirror(), topics) : []
-      return { topics, problems, warnings: [...unused, ...round.warnings.filter(({ topic }) => isIncluded(topic))] }
+      const included = round.warnings.filter(({ topic }) => isIncluded(topic))
+      return { topics, problems, warnings: [...topics.flatMap(holeWarnings), ...unused, ...included] }
     }
     await sleep(timers, waitMs)
   }
+}
+
+function holeWarnings({ name, partitions }: MeasuredTopic): MirrorProblem[] {
+  const holes = partitions.flatMap((one) => (one?.hole ? [{ ...one.hole, partition: one.partition }] : []))
+  if (holes.length === 0) return []
+  const { endOffset, offset, partition } = holes[0]!
+  const others = holes.length > 1 ? `, and offsets of ${holes.length - 1} more` : ''
+  const text =
+    `the source skips offsets ${offset} to ${endOffset - 1} of partition ${partition}${others}; unless the topic was ` +
+    "once compacted, the source's log is damaged and the copy lacks records. Repair the source, then run " +
+    `\`weir topic delete ${name}\` here to copy it afresh`
+  return [problem('hole', text, { topic: name })]
 }
 
 /** Returns the number of the source's offsets that are not committed here, or -1 if it is unknown. */

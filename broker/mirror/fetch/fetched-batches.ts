@@ -20,6 +20,7 @@ import {
 } from '../../../src/lib/records/batch.ts'
 import { isPadding, isSubstituteMarker, paddingBatch } from '../../../src/lib/records/padding.ts'
 import { RecordWalker } from '../../../src/lib/records/record.ts'
+import type { Hole } from './progress.ts'
 
 /** All message formats have their magic byte within this many bytes. */
 const MAGIC_END = 17
@@ -34,6 +35,8 @@ export interface FetchedBatches {
   readonly lastEpoch: number
   /** True if some offset before `nextOffset` has no record. */
   readonly hasHoles: boolean
+  /** The last offsets before `nextOffset` that belong to no batch. */
+  readonly lastGap: Hole | undefined
   /**
    * The position in `bytes` of the last batch if it follows a gap, or else -1. The checksum does not cover a base offset,
    * so only the next batch can show that the gap is real.
@@ -52,11 +55,13 @@ export function scanBatches(records: Uint8Array, offset: number, verifiesChecksu
   let [from, at, nextOffset, lastEpoch, hasHoles] = [0, 0, offset, -1, false]
   let [previousEnd, unconfirmedAt] = [0, -1]
   let lastBytes = 0
+  let lastGap: Hole | undefined
   const finish = (text?: string, kind: DefectKind = 'invalid'): FetchedBatches => ({
     bytes: records.subarray(from, at),
     nextOffset,
     lastEpoch,
     hasHoles,
+    lastGap,
     unconfirmedAt,
     lastBytes,
     followingOffset: -1,
@@ -81,6 +86,7 @@ export function scanBatches(records: Uint8Array, offset: number, verifiesChecksu
     else {
       unconfirmedAt = first > nextOffset ? at - from : -1
       hasHoles ||= first > nextOffset || recordCount(records, at) < next - first
+      if (first > nextOffset) lastGap = { offset: nextOffset, endOffset: first }
       nextOffset = next
       lastBytes = size
       lastEpoch = partitionLeaderEpoch(records, at)
@@ -125,8 +131,8 @@ export function compareBatches(copied: Uint8Array, source: Uint8Array): 'same' |
   while (ours.next()) {
     while (theirs.offset < ours.offset) if (!theirs.next()) return result
     if (theirs.offset > ours.offset) continue
-    const [a, b] = [ours.record(), theirs.record()]
-    if (a.timestamp !== b.timestamp || !areEqual(a.key, b.key) || !areEqual(a.value, b.value)) return 'different'
+    if (ours.exactTimestamp !== theirs.exactTimestamp) return 'different'
+    if (!areEqual(ours.key, theirs.key) || !areEqual(ours.value, theirs.value)) return 'different'
     result = 'same'
   }
   return result

@@ -2,7 +2,7 @@
 // and asks the controller to stop a topic whose problem is confirmed.
 
 import { BackgroundTask } from '../../../src/lib/base/background-task.ts'
-import { supports } from '../../../src/lib/base/features.ts'
+import { FEATURE_LEVELS, supports } from '../../../src/lib/base/features.ts'
 import { LogThrottle } from '../../../src/lib/base/log-throttle.ts'
 import type { MemoryBudget } from '../../../src/lib/base/memory/memory-budget.ts'
 import { ErrorBoundary } from '../../../src/lib/error-boundary.ts'
@@ -10,6 +10,7 @@ import type { KafkaSource } from '../../../src/lib/kafka-client/kafka-source.ts'
 import { NO_UUID } from '../../../src/lib/kafka/schema.ts'
 import type { TopicImage } from '../../../src/lib/metadata/image.ts'
 import type { TopicStop } from '../../../src/lib/metadata/mirror-changes.ts'
+import { checkFeatureLevel } from '../../../src/lib/metadata/feature-level.ts'
 import type { MirrorImage } from '../../../src/lib/metadata/mirror.ts'
 import type { Ports } from '../../../src/lib/ports.ts'
 import type { MirrorCalls } from '../../cluster/mirror-calls.ts'
@@ -71,6 +72,8 @@ export class MirrorFetcher {
       checkPurges: (link) => this.#boundary.spawn(purges.add(link)),
       checkCopied: (link, endOffset, onPassed) => this.#boundary.spawn(purges.addCopied(link, endOffset, onPassed)),
       canMark: () => supports(this, 'purgeMarks'),
+      checkWideTimestamps: () =>
+        checkFeatureLevel(this, FEATURE_LEVELS.wideTimestamps, 'copying a timestamp beyond 2^53'),
       storeMark: (change) => deps.calls.markPartition(mirror.name, change, { timeoutMs: CONTROLLER_TIMEOUT_MS }),
       spawn: (task) => this.#boundary.spawn(task),
       onCopied: (bytes) => {

@@ -7,6 +7,7 @@ import type { Ports } from '../../../src/lib/ports.ts'
 import { firstHeld } from '../../log/cleanup/plan.ts'
 import type { PartitionLeader } from '../../replica/partition-leader.ts'
 import type { Partition } from '../../replica/partition.ts'
+import { CopyHoles } from './copy-holes.ts'
 import type { FetchedBatches } from './fetched-batches.ts'
 import type { CopyState, PartitionProgress } from './progress.ts'
 import { PurgeMark } from './purge-mark.ts'
@@ -43,6 +44,7 @@ export class PartitionCopy {
   readonly partition: Partition
   readonly leader: PartitionLeader
   readonly mark: PurgeMark
+  readonly holes: CopyHoles
   origin: TopicMirror
   /** Set while a fetch loop serves this partition. Responses for an earlier link are ignored. */
   link: { readonly source: SourceLeader; readonly isMatched: boolean } | undefined
@@ -78,6 +80,7 @@ export class PartitionCopy {
     this.partition = partition
     this.leader = leader
     this.origin = origin
+    this.holes = new CopyHoles(partition.log)
     const { index, leaderEpoch, topicId } = partition
     this.mark = new PurgeMark((mark) => deps.storeMark({ topicId, partition: index, leaderEpoch, mark }))
     this.#caughtUpMs = this.#recent.atMs = deps.clock.monotonicMs()
@@ -138,7 +141,8 @@ export class PartitionCopy {
     this.#reason = reason
   }
 
-  recordAppend({ bytes, lastEpoch, nextOffset }: FetchedBatches, fromOffset: number): void {
+  recordAppend({ bytes, lastEpoch, lastGap, nextOffset }: FetchedBatches, fromOffset: number): void {
+    this.holes.add(lastGap)
     this.lastSourceEpoch = lastEpoch
     this.markersEnd = undefined
     this.#uncommitted.push({ endOffset: nextOffset, bytes: bytes.length })
@@ -208,6 +212,7 @@ export class PartitionCopy {
       log.cleanup.plan.holds.filter(({ kind }) => kind === 'queue'),
       'logStart'
     )
+    const hole = this.partition.config['cleanup.policy'].includes('compact') ? undefined : this.holes.latest
     return {
       topicId,
       topic,
@@ -217,6 +222,7 @@ export class PartitionCopy {
       reason,
       logStartOffset: log.logStartOffset,
       ...(heldOffset < Infinity && { heldOffset }),
+      ...(hole && { hole }),
       logEndOffset: log.logEndOffset,
       highWatermark: log.highWatermark,
       lastStableOffset: log.lastStableOffset,

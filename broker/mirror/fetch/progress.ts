@@ -9,6 +9,12 @@
  */
 export type CopyState = 'connecting' | 'copying' | 'retrying' | 'paused' | 'stopped'
 
+/** The offsets from `offset` up to `endOffset`, which the source has skipped. */
+export interface Hole {
+  readonly offset: number
+  readonly endOffset: number
+}
+
 export interface PartitionProgress {
   /** The id of the topic in this cluster. */
   readonly topicId: string
@@ -22,6 +28,8 @@ export interface PartitionProgress {
   readonly logStartOffset: number
   /** The first offset that a local queue keeps, even if the source has deleted it. */
   readonly heldOffset?: number
+  /** Set if the copy has a hole although the topic is not compacted. */
+  readonly hole?: Hole
   readonly logEndOffset: number
   readonly highWatermark: number
   readonly lastStableOffset: number

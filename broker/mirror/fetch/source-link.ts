@@ -3,17 +3,20 @@
 
 import { assert } from '../../../src/lib/base/assert.ts'
 import { noop } from '../../../src/lib/base/async.ts'
-import { ErrorCode, weirError, WeirError } from '../../../src/lib/base/error-code.ts'
+import { ErrorCode, weirError, WeirError, type Fault } from '../../../src/lib/base/error-code.ts'
 import type { SourceConnection } from '../../../src/lib/kafka-client/kafka-source.ts'
 import type { Clock } from '../../../src/lib/ports.ts'
 import {
   baseOffset,
   batchBytes,
+  checkBatch,
+  hasWideHeader,
   maxTimestamp,
   partitionLeaderEpoch,
   producerId,
   recordCount
 } from '../../../src/lib/records/batch.ts'
+import { batchesIn } from '../../../src/lib/records/record.ts'
 import { CorruptRangeError } from '../../log/segment/corruption.ts'
 import { RemoteReadError } from '../../log/tier/remote-records.ts'
 import { compareBatches, scanBatches, trimPadding, withoutUnconfirmed, type FetchedBatches } from './fetched-batches.ts'
@@ -37,6 +40,8 @@ export interface LinkDependencies {
   checkCopied(link: SourceLink, endOffset: number, onPassed: () => Promise<void>): void
   /** False if the cluster's feature level has no purge marks. */
   canMark(): boolean
+  /** Returns an error while a replica may be unable to read a timestamp outside ±(2^53−1). */
+  checkWideTimestamps(): Fault | undefined
   spawn(task: Promise<void>): void
 }
 
@@ -253,6 +258,8 @@ export class SourceLink implements FetchPosition {
     const { bytes } = batches
     if (bytes.length === 0) return this.rejectDefect(batches)
     this.#gaps.follow({ lastBytes: batchBytes(bytes), followingOffset: -1 })
+    await this.copy.holes.load()
+    if (!this.isCurrent) return
     let result
     try {
       // All partitions of the fetch loop wait for this read. After a download, the next link finds the batch cached.
@@ -310,6 +317,14 @@ export class SourceLink implements FetchPosition {
     if (batches.bytes.length === 0) return this.rejectDefect(batches)
     const { unconfirmedAt } = batches
     if (unconfirmedAt > 0) return this.#append({ ...withoutUnconfirmed(batches, end), defect: undefined }, connection)
+    const { bytes } = batches
+    const tooWide = this.#deps.checkWideTimestamps()
+    const wideAt = tooWide && [...batchesIn(bytes)].find((at) => hasWideHeader(bytes, at))
+    if (tooWide !== undefined && wideAt !== undefined) {
+      if (wideAt > 0) return this.#append(scanBatches(bytes.subarray(0, wideAt), end), connection)
+      // A timestamp that damage has changed is reported as corruption below.
+      if (checkBatch(bytes, 0, bytes.length) === undefined) return this.retry(`${tooWide.message}; ${tooWide.hint}`)
+    }
     if (baseOffset(batches.bytes) > end) {
       const read = (offset: number, maxBytes: number) => fetchBatch(connection, this, offset, maxBytes)
       const damage = await this.#gaps.findDamage(batches, end, this.#sourceStart, read)

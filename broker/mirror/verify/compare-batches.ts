@@ -111,7 +111,7 @@ function differingField(a: WalkedRecord, b: WalkedRecord): string | undefined {
   if (!isEqual(a.record.key, b.record.key)) return 'keys'
   if (!isEqual(a.record.value, b.record.value)) return 'values'
   if (!isEqual(headerBytes(a.record), headerBytes(b.record))) return 'headers'
-  if (a.record.timestamp !== b.record.timestamp) return 'timestamps'
+  if (a.record.exactTimestamp !== b.record.exactTimestamp) return 'timestamps'
   return HEADER_FIELDS.some((read) => read(a.header) !== read(b.header)) ? 'producers' : undefined
 }
 

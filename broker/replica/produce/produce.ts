@@ -7,6 +7,7 @@
 import type { Quotas } from '../../../src/lib/access/quotas.ts'
 import { assert } from '../../../src/lib/base/assert.ts'
 import { fault, isRetriable, type Fault } from '../../../src/lib/base/error-code.ts'
+import { supports } from '../../../src/lib/base/features.ts'
 import type { Principal } from '../../../src/lib/base/principal.ts'
 import type { ProducerIdAndEpoch } from '../../../src/lib/base/producer-id-and-epoch.ts'
 import { DEAD_LETTER_ALLOWANCE_BYTES } from '../../../src/lib/base/size-limits.ts'
@@ -191,7 +192,12 @@ function suspend(append: Append): (error: Fault | undefined) => void {
 
 function validate(append: Append): StageResult {
   const { batch, deps, partition, pending } = append
-  const limits = (append.limits = batchLimits(partition, deps.clock.wallMs(), maxMessageBytesOf(append)))
+  const limits = (append.limits = batchLimits(
+    partition,
+    deps.clock.wallMs(),
+    maxMessageBytesOf(append),
+    supports(deps.image(), 'wideTimestamps')
+  ))
   const queue = deps.replicas.validationQueue
   const isOffloaded = queue.canOffload(batch) && canWaitForThread(append.request)
   const error = validateProduceBatch(batch, limits, isOffloaded ? { bytes: 0 } : pending.allowance)
@@ -223,7 +229,8 @@ function maxMessageBytesOf({ partition, request }: Append): number {
 export function batchLimits(
   { config, needsKeys }: Pick<Partition, 'config' | 'needsKeys'>,
   nowMs: number,
-  maxMessageBytes = config['max.message.bytes']
+  maxMessageBytes = config['max.message.bytes'],
+  allowsWideTimestamps = false
 ): BatchLimits {
   return {
     maxMessageBytes,
@@ -232,6 +239,7 @@ export function batchLimits(
     timestampBeforeMaxMs: config['message.timestamp.before.max.ms'],
     timestampAfterMaxMs: config['message.timestamp.after.max.ms'],
     timestampType: config['message.timestamp.type'],
+    allowsWideTimestamps,
     needsKeys
   }
 }

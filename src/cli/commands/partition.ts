@@ -5,7 +5,7 @@ import type { Command } from 'commander'
 import { WeirError } from '../../lib/base/error-code.ts'
 import type { TopicPartition } from '../../lib/base/topic-partition.ts'
 import type { Admin, CompactionProgress, PartitionListing } from '../../client/types.ts'
-import { collectText, parseTopicPartition } from '../parse.ts'
+import { collectText, parseTopicPartition, utcText } from '../parse.ts'
 import { option, type CommandRun, type CommandLine } from '../command-run.ts'
 import { bytesText } from '../output/progress-bar.ts'
 import { table } from '../output/table.ts'
@@ -99,7 +99,7 @@ async function producers(run: CommandRun, target: TopicPartition): Promise<void>
         one.producerId,
         one.producerEpoch,
         one.lastSequence,
-        one.lastTimestamp < 0 ? '' : new Date(one.lastTimestamp).toISOString(),
+        one.lastTimestamp < 0 ? '' : utcText(one.lastTimestamp),
         one.transactionOffset === undefined ? '' : `offset ${one.transactionOffset}`
       ])
     )

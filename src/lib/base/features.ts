@@ -80,7 +80,9 @@ export const FEATURE_LEVELS = {
   unscannedRanges: 4,
 
   /** A coordinator keeps a member that has detached from its stream until its session expires. */
-  subscriberHandover: 5
+  subscriberHandover: 5,
+  /** A stored batch may have a timestamp outside ±(2^53−1). */
+  wideTimestamps: 5
 } as const
 
 /** True if the finalized level of a metadata image includes `feature`. */

@@ -1,11 +1,21 @@
 // Reads, modifies and validates the header of a record batch (message format v2) in place. A batch is identified by a
 // buffer and a position. This module does not decode the records.
 //
-// The accessors do no validation, so call `checkBatch` first on bytes from a disk or a peer. Reading an int64 outside
-// ±(2^53−1) throws RangeError.
+// The accessors do no validation, so call `checkBatch` first on bytes from a disk or a peer. Reading an offset or a
+// producer id outside ±(2^53−1) throws RangeError. Timestamps are clamped to that range (see timestamp.ts).
 
-import { readInt16, readInt32, readInt64, readUint32, writeInt16, writeInt32, writeInt64 } from '../base/int64.ts'
+import {
+  readClampedInt64,
+  readInt16,
+  readInt32,
+  readInt64,
+  readUint32,
+  writeInt16,
+  writeInt32,
+  writeInt64
+} from '../base/int64.ts'
 import { crc32c } from './crc32c.ts'
+import { isWide, readExactTime, writeExactTime, type ExactTime } from './timestamp.ts'
 
 export const BATCH_HEADER_BYTES = 61
 /** The size of the base offset and length fields, which the batch length does not include. */
@@ -84,11 +94,24 @@ export function offsetWithin(bytes: Uint8Array, at: number, end: number): number
 }
 
 export function baseTimestamp(bytes: Uint8Array, at = 0): number {
-  return readInt64(bytes, at + BASE_TIMESTAMP_AT)
+  return readClampedInt64(bytes, at + BASE_TIMESTAMP_AT)
 }
 
 export function maxTimestamp(bytes: Uint8Array, at = 0): number {
-  return readInt64(bytes, at + MAX_TIMESTAMP_AT)
+  return readClampedInt64(bytes, at + MAX_TIMESTAMP_AT)
+}
+
+export function exactBaseTimestamp(bytes: Uint8Array, at = 0): ExactTime {
+  return readExactTime(bytes, at + BASE_TIMESTAMP_AT)
+}
+
+export function exactMaxTimestamp(bytes: Uint8Array, at = 0): ExactTime {
+  return readExactTime(bytes, at + MAX_TIMESTAMP_AT)
+}
+
+/** Release 0.5 treats such a batch as corrupt, so it is stored only from feature level 5 on. */
+export function hasWideHeader(bytes: Uint8Array, at = 0): boolean {
+  return isWide(exactBaseTimestamp(bytes, at)) || isWide(exactMaxTimestamp(bytes, at))
 }
 
 /** Returns the producer id, or -1 if the producer is not idempotent. */
@@ -151,8 +174,8 @@ export function setLeaderEpoch(bytes: Uint8Array, at: number, leaderEpoch: numbe
 }
 
 /** Sets the timestamp type to CreateTime and the maximum timestamp to `ms`, and updates the checksum. */
-export function setMaxTimestamp(bytes: Uint8Array, at: number, ms: number): void {
-  writeInt64(bytes, ms, at + MAX_TIMESTAMP_AT)
+export function setMaxTimestamp(bytes: Uint8Array, at: number, ms: ExactTime): void {
+  writeExactTime(bytes, ms, at + MAX_TIMESTAMP_AT)
   bytes[at + ATTRIBUTES_AT + 1]! &= ~LOG_APPEND_TIME_BIT
   seal(bytes, at)
 }
@@ -183,8 +206,8 @@ export interface BatchHeader {
   readonly leaderEpoch: number
   readonly attributes: number
   readonly lastOffsetDelta: number
-  readonly baseTimestamp: number
-  readonly maxTimestamp: number
+  readonly baseTimestamp: ExactTime
+  readonly maxTimestamp: ExactTime
   readonly producerId: number
   readonly producerEpoch: number
   readonly baseSequence: number
@@ -198,8 +221,8 @@ export function headerOf(bytes: Uint8Array, at: number): BatchHeader {
     leaderEpoch: partitionLeaderEpoch(bytes, at),
     attributes: attributes(bytes, at),
     lastOffsetDelta: lastOffsetDelta(bytes, at),
-    baseTimestamp: baseTimestamp(bytes, at),
-    maxTimestamp: maxTimestamp(bytes, at),
+    baseTimestamp: exactBaseTimestamp(bytes, at),
+    maxTimestamp: exactMaxTimestamp(bytes, at),
     producerId: producerId(bytes, at),
     producerEpoch: producerEpoch(bytes, at),
     baseSequence: baseSequence(bytes, at),
@@ -215,8 +238,8 @@ export function writeBatchHeader(bytes: Uint8Array, at: number, header: BatchHea
   bytes[at + MAGIC_AT] = BATCH_MAGIC
   writeInt16(bytes, header.attributes, at + ATTRIBUTES_AT)
   writeInt32(bytes, header.lastOffsetDelta, at + LAST_OFFSET_DELTA_AT)
-  writeInt64(bytes, header.baseTimestamp, at + BASE_TIMESTAMP_AT)
-  writeInt64(bytes, header.maxTimestamp, at + MAX_TIMESTAMP_AT)
+  writeExactTime(bytes, header.baseTimestamp, at + BASE_TIMESTAMP_AT)
+  writeExactTime(bytes, header.maxTimestamp, at + MAX_TIMESTAMP_AT)
   writeInt64(bytes, header.producerId, at + PRODUCER_ID_AT)
   writeInt16(bytes, header.producerEpoch, at + PRODUCER_EPOCH_AT)
   writeInt32(bytes, header.baseSequence, at + BASE_SEQUENCE_AT)
@@ -228,7 +251,7 @@ export function writeBatchHeader(bytes: Uint8Array, at: number, header: BatchHea
 
 /**
  * Validates the batch at `at`, which must not extend beyond `end`. Returns the reason if it is invalid. Checks the
- * magic byte, length and checksum, and the consistency of offsets, timestamps and counts, but not the records. The
+ * magic byte, length and checksum, and the consistency of offsets and counts, but not the records. The
  * checksum does not cover the base offset and leader epoch, so the caller must verify those.
  */
 export function checkBatch(bytes: Uint8Array, at: number, end: number): string | undefined {
@@ -268,18 +291,6 @@ export function checkNumbers(bytes: Uint8Array, at: number): string | undefined 
   } catch (error) {
     if (!(error instanceof RangeError)) throw error
     return error.message
-  }
-  return checkHeaderTimes(bytes, at)
-}
-
-/** Checks that the timestamps in the header are safe integers. Part of `checkNumbers`. */
-export function checkHeaderTimes(bytes: Uint8Array, at: number): string | undefined {
-  try {
-    baseTimestamp(bytes, at)
-    maxTimestamp(bytes, at)
-  } catch (error) {
-    if (!(error instanceof RangeError)) throw error
-    return 'a batch timestamp is outside the range ±(2^53−1) ms'
   }
   return undefined
 }

@@ -7,15 +7,15 @@ import {
   attributes,
   BATCH_HEADER_BYTES,
   baseOffset,
-  baseTimestamp,
   batchBytes,
   CODEC_MASK,
   codecOf,
   DELETE_HORIZON_BIT,
   deleteHorizonMs,
+  exactBaseTimestamp,
+  exactMaxTimestamp,
   headerOf,
   lastOffset,
-  maxTimestamp,
   recordCount,
   timestampType,
   writeBatchHeader
@@ -24,6 +24,7 @@ import { compressRecords } from './builder.ts'
 import { codecById } from './compression.ts'
 import { RecordCursor } from './record-cursor.ts'
 import { RecordKeyWalker } from './record-key-walker.ts'
+import { addTimes, writeTimeDelta, type ExactTime } from './timestamp.ts'
 
 export interface RecordFilter {
   /** Returns true if the walker's current record should be retained. */
@@ -38,7 +39,8 @@ interface RetainedRecords {
   readonly ranges: number[]
   /** The total size of the records. */
   recordBytes: number
-  largestDelta: number
+  /** The largest timestamp, or -1 if it is lower, as in Kafka. */
+  largest: ExactTime
   hasTombstone: boolean
 }
 
@@ -48,13 +50,15 @@ interface RetainedRecords {
  * the records cannot be decoded.
  */
 export function filterBatch(bytes: Uint8Array, at: number, filter: RecordFilter): Uint8Array | undefined {
-  const kept: RetainedRecords = { ranges: [], recordBytes: 0, largestDelta: -Infinity, hasTombstone: false }
+  const kept: RetainedRecords = { ranges: [], recordBytes: 0, largest: -1, hasTombstone: false }
   const walk = new RecordKeyWalker(bytes, at)
+  const base = exactBaseTimestamp(bytes, at)
   while (walk.next()) {
     if (!filter.keeps(walk)) continue
     kept.ranges.push(walk.from, walk.to)
     kept.recordBytes += walk.to - walk.from
-    kept.largestDelta = Math.max(kept.largestDelta, walk.timestampDelta)
+    const timestamp = addTimes(base, walk.timestampDelta)
+    if (timestamp > kept.largest) kept.largest = timestamp
     kept.hasTombstone ||= !walk.hasValue
   }
   if (kept.ranges.length === 0) return undefined
@@ -131,7 +135,8 @@ function withLength(bytes: Uint8Array): Uint8Array {
 export function withDeleteHorizon(bytes: Uint8Array, at: number, horizonMs: number): Uint8Array {
   const walk = new RecordKeyWalker(bytes, at)
   if (deleteHorizonMs(bytes, at) === horizonMs || !walk.next()) return bytes.subarray(at, at + batchBytes(bytes, at))
-  const marker = { ranges: [walk.from, walk.to], recordBytes: walk.to - walk.from, largestDelta: walk.timestampDelta }
+  const largest = addTimes(exactBaseTimestamp(bytes, at), walk.timestampDelta)
+  const marker = { ranges: [walk.from, walk.to], recordBytes: walk.to - walk.from, largest }
   return rebuildBatch(bytes, at, walk.bytes, { ...marker, hasTombstone: false }, horizonMs)
 }
 
@@ -143,16 +148,17 @@ function rebuildBatch(
   horizonMs: number | undefined
 ): Uint8Array {
   // The delete horizon is stored in the base timestamp field.
-  const before = baseTimestamp(bytes, at)
+  const before = exactBaseTimestamp(bytes, at)
   const base = horizonMs ?? before
-  const plain = base === before ? copyRecords(records, kept) : copyShiftedRecords(records, kept, before - base)
+  const plain =
+    base === before ? copyRecords(records, kept) : copyShiftedRecords(records, kept, addTimes(before, -base))
   const batch = compressRecords(plain, codecById(codecOf(bytes, at))!)
   writeBatchHeader(batch, 0, {
     ...headerOf(bytes, at),
     batchBytes: batch.length,
     baseTimestamp: base,
     attributes: attributes(bytes, at) | (horizonMs === undefined ? 0 : DELETE_HORIZON_BIT),
-    maxTimestamp: timestampType(bytes, at) === 'LogAppendTime' ? maxTimestamp(bytes, at) : before + kept.largestDelta,
+    maxTimestamp: timestampType(bytes, at) === 'LogAppendTime' ? exactMaxTimestamp(bytes, at) : kept.largest,
     recordCount: kept.ranges.length / 2
   })
   return batch
@@ -176,7 +182,7 @@ function copyRecords(records: Uint8Array, { ranges, recordBytes }: RetainedRecor
 function copyShiftedRecords(
   records: Uint8Array,
   { ranges, recordBytes }: RetainedRecords,
-  shiftMs: number
+  shiftMs: ExactTime
 ): Uint8Array {
   const writer = new ByteWriter(BATCH_HEADER_BYTES + recordBytes)
   writer.bytes(new Uint8Array(BATCH_HEADER_BYTES))
@@ -187,11 +193,11 @@ function copyShiftedRecords(
 }
 
 /** Copies the record at the cursor, with `shiftMs` added to its timestamp delta. */
-function copyShifted(writer: ByteWriter, cursor: RecordCursor, shiftMs: number): void {
+function copyShifted(writer: ByteWriter, cursor: RecordCursor, shiftMs: ExactTime): void {
   cursor.varint()
   const head = new ByteWriter(16)
   head.int8(cursor.int8())
-  head.varlong(cursor.varlong() + shiftMs)
+  writeTimeDelta(head, addTimes(cursor.varlong(), shiftMs))
   writer.varint(head.length + cursor.end - cursor.at)
   writer.bytes(head.finish())
   writer.bytes(cursor.bytes.subarray(cursor.at, cursor.end))

@@ -4,6 +4,8 @@
 // faster than ByteReader for single-byte varints, which are by far the most common. The speed matters because the
 // broker decodes every produced record.
 
+import { decodeTimeDelta, type ExactTime } from './timestamp.ts'
+
 const TWO_28 = 2 ** 28
 
 export class RecordCursor {
@@ -62,8 +64,8 @@ export class RecordCursor {
     return this.fail('a varint has more than 32 bits')
   }
 
-  /** Reads a signed 64-bit varint. A value outside ±(2^53−1) is an error. */
-  varlong(): number {
+  /** Reads a signed 64-bit varint, which only a timestamp delta is. */
+  varlong(): ExactTime {
     if (this.at < this.end) {
       const byte = this.bytes[this.at]!
       if (byte < 0x80) {
@@ -74,12 +76,14 @@ export class RecordCursor {
     return this.#longVarlong()
   }
 
-  #longVarlong(): number {
+  #longVarlong(): ExactTime {
+    const from = this.at
     let low = 0
     let high = 0
     for (let index = 0; index < 10; index++) {
       if (this.at >= this.end) return this.fail('a varint is truncated')
       const byte = this.bytes[this.at++]!
+      if (index === 9 && byte > 1) break
       if (index < 4) low |= (byte & 0x7f) << (7 * index)
       else high += (byte & 0x7f) * 2 ** (7 * (index - 4))
       if (byte < 0x80) {
@@ -87,7 +91,7 @@ export class RecordCursor {
         // odd.
         const half = high * (TWO_28 / 2) + (low >>> 1)
         const value = (low & 1) === 0 ? half : -half - 1
-        return Number.isSafeInteger(value) ? value : this.fail('a varlong is outside the range ±(2^53−1)')
+        return Number.isSafeInteger(value) ? value : decodeTimeDelta(this.bytes.subarray(from, this.at))
       }
     }
     return this.fail('a varint has more than 64 bits')

@@ -3,6 +3,7 @@
 import { baseOffset, recordCount } from './batch.ts'
 import type { RecordCursor } from './record-cursor.ts'
 import { corruptBatch, cursorOver } from './record.ts'
+import type { ExactTime } from './timestamp.ts'
 
 export class RecordKeyWalker {
   readonly #at: number
@@ -18,7 +19,7 @@ export class RecordKeyWalker {
   keyLength = -1
   hasValue = false
   offset = -1
-  timestampDelta = 0
+  timestampDelta: ExactTime = 0
 
   /**
    * Creates a walker positioned before the first record of the complete batch at `at`. Throws WeirError if the records

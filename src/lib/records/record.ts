@@ -8,10 +8,11 @@ import { codecById } from './compression.ts'
 import { decodeHeaderKey } from './header-key.ts'
 import { RecordCursor } from './record-cursor.ts'
 import type { RecordHeader } from './record-writer.ts'
+import { addTimes, clampTime, type ExactTime } from './timestamp.ts'
 
 export interface StoredRecord {
   readonly offset: number
-  /** The timestamp in milliseconds since the Unix epoch, or -1 for none. */
+  /** The timestamp in milliseconds since the Unix epoch, or -1 for none. It is clamped to ±(2^53−1). */
   readonly timestamp: number
   /** The key and value are views of the batch or its decompressed records, so they keep that whole buffer in memory. */
   readonly key: Uint8Array | null
@@ -90,8 +91,9 @@ export class RecordWalker {
   readonly #firstRecordAt: number
   readonly #count: number
   readonly #baseOffset: number
-  readonly #baseTimestamp: number
-  readonly #appendTime: number | undefined
+  readonly #baseTimestamp: ExactTime
+  readonly #appendTime: ExactTime | undefined
+  #timestampDelta: ExactTime = 0
   #index = 0
   #contentStart = 0
   #headers: readonly RecordHeader[] | undefined
@@ -103,13 +105,19 @@ export class RecordWalker {
     this.#firstRecordAt = this.#cursor.at
     this.#count = batch.recordCount(bytes, at)
     this.#baseOffset = batch.baseOffset(bytes, at)
-    this.#baseTimestamp = batch.baseTimestamp(bytes, at)
-    this.#appendTime = batch.timestampType(bytes, at) === 'LogAppendTime' ? batch.maxTimestamp(bytes, at) : undefined
+    this.#baseTimestamp = batch.exactBaseTimestamp(bytes, at)
+    this.#appendTime =
+      batch.timestampType(bytes, at) === 'LogAppendTime' ? batch.exactMaxTimestamp(bytes, at) : undefined
   }
 
   /** The buffer that holds the records: the batch itself, or its decompressed content. */
   get bytes(): Uint8Array {
     return this.#cursor.bytes
+  }
+
+  /** Like `timestamp`, but not clamped. */
+  get exactTimestamp(): ExactTime {
+    return this.#appendTime ?? addTimes(this.#baseTimestamp, this.#timestampDelta)
   }
 
   get key(): Uint8Array | null {
@@ -141,9 +149,9 @@ export class RecordWalker {
     this.sizeBytes = cursor.varint()
     const end = cursor.at + this.sizeBytes
     cursor.int8()
-    const timestampDelta = cursor.varlong()
+    this.#timestampDelta = cursor.varlong()
     this.offset = this.#baseOffset + cursor.varint()
-    this.timestamp = this.#appendTime ?? this.#baseTimestamp + timestampDelta
+    this.timestamp = clampTime(this.exactTimestamp)
     this.#contentStart = cursor.at
     const keyBytes = cursor.skipBytes('the key', true)
     this.keyEnd = cursor.at

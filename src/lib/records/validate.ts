@@ -11,6 +11,7 @@ import * as batch from './batch.ts'
 import { codecById, type CompressionCodec } from './compression.ts'
 import { RecordCursor } from './record-cursor.ts'
 import { walkSimpleRecord } from './simple-record.ts'
+import { addTimes, clampTime, isWide, type ExactTime } from './timestamp.ts'
 
 /** The work that validation may still do, in decompressed bytes. Validation deducts the work that it does. */
 export interface Allowance {
@@ -32,6 +33,8 @@ export interface BatchLimits {
   readonly timestampBeforeMaxMs: number
   readonly timestampAfterMaxMs: number
   readonly timestampType: batch.TimestampType
+  /** True if every replica can read a timestamp or delta outside ±(2^53−1). */
+  readonly allowsWideTimestamps?: boolean
   /** True for compacted topics, which reject records without a key. */
   readonly needsKeys: boolean
   /** An output: validation sets it if a record has the header of a delayed job. */
@@ -45,10 +48,15 @@ export interface BatchLimits {
 const RECORD_BYTES_MIN = 7
 /** The value that producers send for a record without a timestamp. */
 const NO_TIMESTAMP = -1
-/** The lowest timestamp that LogAppendTime replaces. Compaction must still be able to subtract a delete horizon. */
+/** The lowest timestamp that LogAppendTime replaces while release 0.5 must be able to subtract a delete horizon. */
 const IGNORED_TIMESTAMP_MIN = -(2 ** 52)
 /** The maximum number of invalid records that a response lists. */
 const RECORD_FAULTS_MAX = 100
+const WIDE_TIMESTAMP = fault(
+  'INVALID_TIMESTAMP',
+  'a timestamp or timestamp delta is outside the range ±(2^53−1) ms, which needs feature level 5',
+  'send milliseconds since the Unix epoch'
+)
 
 /**
  * Validates `bytes` as exactly one batch. Returns the error, or undefined if the batch may be appended.
@@ -120,12 +128,10 @@ function checkIntegrity(bytes: Uint8Array): Fault | undefined {
 }
 
 function checkHeader(bytes: Uint8Array, limits: BatchLimits): Fault | undefined {
-  const wrongTime = batch.checkHeaderTimes(bytes, 0)
-  if (wrongTime !== undefined) {
-    if (limits.timestampType !== 'LogAppendTime')
-      return fault('INVALID_TIMESTAMP', wrongTime, 'send milliseconds since the Unix epoch')
-    // Consumers never see the producer's timestamps, but every reader of the log must be able to decode the header.
-    batch.resetHeaderTimes(bytes, 0, limits.nowMs)
+  if (batch.hasWideHeader(bytes)) {
+    // Consumers never see the producer's timestamps, but those of release 0.5 must be able to decode the header.
+    if (limits.timestampType === 'LogAppendTime') batch.resetHeaderTimes(bytes, 0, limits.nowMs)
+    else if (limits.allowsWideTimestamps !== true) return WIDE_TIMESTAMP
   }
   const problem = batch.checkNumbers(bytes, 0)
   if (problem !== undefined) return invalid(problem)
@@ -204,7 +210,7 @@ function walkRecords(
     )
   }
   if ((allowance.bytes -= count * ELEMENT_BYTES) < 0) return OVER_ALLOWANCE
-  const base = batch.baseTimestamp(header)
+  const base = batch.exactBaseTimestamp(header)
   const cursor = new RecordCursor(records, from, end)
   const withoutKey: number[] = []
   const recordBytesMax = batch.codecOf(header) === 0 ? Infinity : limits.maxDecompressedRecordBytes
@@ -214,19 +220,21 @@ function walkRecords(
       ? [-Infinity, Infinity]
       : [limits.nowMs - limits.timestampBeforeMaxMs, limits.nowMs + limits.timestampAfterMaxMs]
   let earliest = Infinity
-  let latest = -Infinity
+  let latest: ExactTime = -Infinity
   for (let index = 0; index < count; index++) {
     const delta =
       walkSimpleRecord(cursor, index, recordBytesMax, limits.needsKeys) ??
       walkRecord(cursor, index, recordBytesMax, limits, withoutKey, allowance)
     if (allowance.bytes < 0) return OVER_ALLOWANCE
     if (cursor.fault !== undefined) return invalid(`record ${index} of ${count}: ${cursor.fault}`)
-    const timestamp = base + delta
+    const exact = addTimes(base, delta)
+    if ((isWide(exact) || isWide(delta)) && limits.allowsWideTimestamps !== true) return WIDE_TIMESTAMP
+    const timestamp = clampTime(exact)
     // As in Kafka, each record gets at most one error, so skip a record that was already reported for having no key.
     if ((timestamp < minMs || timestamp > maxMs) && timestamp !== NO_TIMESTAMP && withoutKey.at(-1) !== index) {
       badTimes.push(index)
     }
-    if (timestamp > latest) latest = timestamp
+    if (exact > latest) latest = exact
     if (timestamp < earliest && timestamp !== NO_TIMESTAMP) earliest = timestamp
   }
   if (cursor.at !== end) return invalid(`found ${end - cursor.at} trailing bytes after the last of ${count} records`)
@@ -262,7 +270,7 @@ function walkRecord(
   limits: BatchLimits,
   withoutKey: number[],
   allowance: Allowance
-): number {
+): ExactTime {
   const length = cursor.varint()
   const end = cursor.at + length
   if (length < RECORD_BYTES_MIN - 1 || end > cursor.end) return cursor.fail(`invalid record length ${length}`)
@@ -287,11 +295,16 @@ function walkRecord(
   return timestampDelta
 }
 
-function checkTimestamps(header: Uint8Array, earliest: number, latest: number, limits: BatchLimits): Fault | undefined {
-  const lowest = limits.timestampType === 'LogAppendTime' ? IGNORED_TIMESTAMP_MIN : 0
-  if (earliest < lowest || !Number.isSafeInteger(latest)) {
-    return timestampRangeFault(earliest, latest)
-  }
+function checkTimestamps(
+  header: Uint8Array,
+  earliest: number,
+  exactLatest: ExactTime,
+  limits: BatchLimits
+): Fault | undefined {
+  const latest = clampTime(exactLatest)
+  const ignoredMin = limits.allowsWideTimestamps === true ? -Infinity : IGNORED_TIMESTAMP_MIN
+  if (earliest < (limits.timestampType === 'LogAppendTime' ? ignoredMin : 0))
+    return timestampRangeFault(earliest, exactLatest)
   // As in Kafka, a CreateTime topic accepts a batch marked LogAppendTime and converts it to CreateTime.
   const isAppendTime = batch.timestampType(header) === 'LogAppendTime'
   if (isAppendTime && (limits.timestampType === 'LogAppendTime' || batch.maxTimestamp(header) === NO_TIMESTAMP)) {
@@ -311,21 +324,21 @@ function checkTimestamps(header: Uint8Array, earliest: number, latest: number, l
   if (latest - nowMs > timestampAfterMaxMs) {
     return fault(
       'INVALID_TIMESTAMP',
-      `timestamp ${latest} is ${latest - nowMs} ms in the future, ` +
+      `timestamp ${exactLatest} is ${addTimes(exactLatest, -nowMs)} ms in the future, ` +
         `which exceeds message.timestamp.after.max.ms=${timestampAfterMaxMs}`,
       "check the producer's clock"
     )
   }
   // kafkajs sends the timestamp of the last record instead of the largest one.
-  if (isAppendTime || batch.maxTimestamp(header) !== latest) batch.setMaxTimestamp(header, 0, latest)
+  if (isAppendTime || batch.exactMaxTimestamp(header) !== exactLatest) batch.setMaxTimestamp(header, 0, exactLatest)
   return undefined
 }
 
 /** Kept out of `checkTimestamps`, where V8 would convert both numbers to strings for every valid batch too. */
-function timestampRangeFault(earliest: number, latest: number): Fault {
+function timestampRangeFault(earliest: number, latest: ExactTime): Fault {
   return fault(
     'INVALID_TIMESTAMP',
-    `invalid record timestamps from ${earliest} to ${latest}: expected 0 to 2^53−1, or -1 for none`
+    `invalid record timestamps from ${earliest} to ${latest}: expected at least 0, or -1 for none`
   )
 }
 

@@ -17,7 +17,6 @@ import {
   lastOffset,
   lastOffsetDelta,
   magic,
-  maxTimestamp,
   offsetWithin
 } from '../records/batch.ts'
 import { RELATIVE_OFFSET_MAX } from './index-format.ts'
@@ -51,14 +50,13 @@ export function frameFault(bytes: Uint8Array, at: number, left: number): FrameFa
     : { problem: `batch size ${size} exceeds the ${left} bytes remaining in the file`, cutShort: true }
 }
 
-/** Like `frameFault`, but also checks that the offsets and maximum timestamp in the header are in range. */
+/** Like `frameFault`, but also checks that the offsets in the header are in range. */
 export function headerFault(bytes: Uint8Array, at: number, left: number): string | undefined {
   const fault = frameFault(bytes, at, left)
   if (fault !== undefined) return fault.problem
   if (lastOffsetDelta(bytes, at) < 0) return `last offset delta ${lastOffsetDelta(bytes, at)} is negative`
   try {
     if (!Number.isSafeInteger(lastOffset(bytes, at))) return 'the last offset exceeds 2^53−1'
-    maxTimestamp(bytes, at)
   } catch (error) {
     if (!(error instanceof RangeError)) throw error
     return error.message

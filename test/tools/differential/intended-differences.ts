@@ -399,9 +399,8 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     kafka: 'Offsets and timestamps are 64-bit integers',
     why: "This is the range of JavaScript's safe integers",
     cost:
-      'A batch with a timestamp outside the range gets `INVALID_TIMESTAMP`. With `LogAppendTime`, only the ' +
-      'differences within a batch are limited, to 2^52. In other requests, such as an offset ' +
-      'commit, a larger value is silently replaced by 2^53−1'
+      'Batches keep [larger timestamps](reference/limits.md#record-timestamps) exactly. In other requests, such as a search by ' +
+      'time or an offset commit, a larger value is silently replaced by 2^53−1'
   },
   {
     here:

@@ -34,6 +34,32 @@ describe('simulated mirrors: offset gaps', () => {
       expect(consumed).to.deep.equal(OFFSETS)
     }))
 
+  it('names the offsets that the source skips in the status and at the promotion, also after a failover', () =>
+    mirrorScenario({}, async ({ from, source, target: { cluster, weir }, until }) => {
+      const topic = 'kept'
+      await source.weir.admin.createTopic({ name: topic, partitions: 1 })
+      await weir.admin.createMirror({ name: 'm', source: { bootstrap: from } })
+      await weir.admin.waitForMirror('m', { timeoutMs: 60_000 })
+      await weir.admin.pauseMirror('m')
+      const producer = source.weir.producer()
+      for (const key of ['a', 'b', 'c']) await producer.send({ topic, key, value: 'v' })
+      await producer.close()
+      const [original, copy] = [source.cluster, cluster].map(
+        (one) => one.leaderOf(topic, 0).broker!.replicas.partition(one.image!.topicIdByName.get(topic)!, 0)!
+      )
+      for (const offset of [0, 2]) {
+        const read = await original!.log.read({ offset, endOffset: offset + 1, maxBytes: 0, atLeastOneBatch: true })
+        valueOf(copy!.leader!.copies!.append(Buffer.from(read.bytes)))
+      }
+      await until(() => copy!.log.highWatermark === 3)
+      cluster.leaderOf(topic, 0).kill()
+      await weir.admin.resumeMirror('m')
+      const status = await weir.admin.waitForMirror('m', { timeoutMs: 60_000 })
+      for (const { warnings } of [status, await weir.admin.promoteMirror('m')]) {
+        expect(warnings.find(({ code }) => code === 'hole')?.message).to.include('offsets 1 to 1 of partition 0')
+      }
+    }))
+
   it('verifies that compaction explains them, under the current policy of the source', () =>
     mirrorScenario({}, async ({ from, source, target: { cluster, weir }, until }) => {
       const topic = 'kept'

@@ -91,6 +91,7 @@ export type CopiedMarker = Message<import('./weir/v1/CopiedMarker.ts').CopiedMar
 export type CopyCut = Message<import('./weir/v1/CopyCut.ts').CopyCut__Output>
 export type CopyGroupsRequest = Message<import('./weir/v1/CopyGroupsRequest.ts').CopyGroupsRequest__Output>
 export type CopyGroupsResponse = Message<import('./weir/v1/CopyGroupsResponse.ts').CopyGroupsResponse__Output>
+export type CopyHole = Message<import('./weir/v1/CopyHole.ts').CopyHole__Output>
 export type CopyReport = Message<import('./weir/v1/CopyReport.ts').CopyReport__Output>
 export type CopyShareStatesRequest = Message<import('./weir/v1/CopyShareStatesRequest.ts').CopyShareStatesRequest__Output>
 export type CountUnfinishedJobsRequest = Message<import('./weir/v1/CountUnfinishedJobsRequest.ts').CountUnfinishedJobsRequest__Output>

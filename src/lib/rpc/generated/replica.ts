@@ -28,6 +28,7 @@ import type { CopiedMarker as _weir_v1_CopiedMarker, CopiedMarker__Output as _we
 import type { CopyCut as _weir_v1_CopyCut, CopyCut__Output as _weir_v1_CopyCut__Output } from './weir/v1/CopyCut.ts';
 import type { CopyGroupsRequest as _weir_v1_CopyGroupsRequest, CopyGroupsRequest__Output as _weir_v1_CopyGroupsRequest__Output } from './weir/v1/CopyGroupsRequest.ts';
 import type { CopyGroupsResponse as _weir_v1_CopyGroupsResponse, CopyGroupsResponse__Output as _weir_v1_CopyGroupsResponse__Output } from './weir/v1/CopyGroupsResponse.ts';
+import type { CopyHole as _weir_v1_CopyHole, CopyHole__Output as _weir_v1_CopyHole__Output } from './weir/v1/CopyHole.ts';
 import type { CopyReport as _weir_v1_CopyReport, CopyReport__Output as _weir_v1_CopyReport__Output } from './weir/v1/CopyReport.ts';
 import type { CopyShareStatesRequest as _weir_v1_CopyShareStatesRequest, CopyShareStatesRequest__Output as _weir_v1_CopyShareStatesRequest__Output } from './weir/v1/CopyShareStatesRequest.ts';
 import type { CountUnfinishedJobsRequest as _weir_v1_CountUnfinishedJobsRequest, CountUnfinishedJobsRequest__Output as _weir_v1_CountUnfinishedJobsRequest__Output } from './weir/v1/CountUnfinishedJobsRequest.ts';
@@ -251,6 +252,7 @@ export interface ProtoGrpcType {
       CopyCut: MessageTypeDefinition<_weir_v1_CopyCut, _weir_v1_CopyCut__Output>
       CopyGroupsRequest: MessageTypeDefinition<_weir_v1_CopyGroupsRequest, _weir_v1_CopyGroupsRequest__Output>
       CopyGroupsResponse: MessageTypeDefinition<_weir_v1_CopyGroupsResponse, _weir_v1_CopyGroupsResponse__Output>
+      CopyHole: MessageTypeDefinition<_weir_v1_CopyHole, _weir_v1_CopyHole__Output>
       CopyReport: MessageTypeDefinition<_weir_v1_CopyReport, _weir_v1_CopyReport__Output>
       CopyShareStatesRequest: MessageTypeDefinition<_weir_v1_CopyShareStatesRequest, _weir_v1_CopyShareStatesRequest__Output>
       CountUnfinishedJobsRequest: MessageTypeDefinition<_weir_v1_CountUnfinishedJobsRequest, _weir_v1_CountUnfinishedJobsRequest__Output>

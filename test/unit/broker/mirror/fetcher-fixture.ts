@@ -50,6 +50,8 @@ export function compacted(bytes: Uint8Array, ...kept: readonly number[]): Uint8A
 export interface SourceView {
   batches: Uint8Array[]
   start: number
+  /** The index of the first batch of each segment after the first. A response never spans two segments. */
+  segments?: readonly number[]
   /** Default: the log end offset. */
   highWatermark?: number | undefined
   /** Default: the high watermark. */
@@ -145,8 +147,10 @@ class ScriptedSource extends FakeKafka {
       if (view.topicId !== SOURCE_TOPIC_ID) errorCode = ErrorCode.UNKNOWN_TOPIC_ID
       const maxBytes = Math.min(room, position.partitionMaxBytes)
       const first = view.batches.findIndex((one) => lastOffset(one) >= fetchOffset)
+      const segmentEnd = view.segments?.find((at) => at > first) ?? Infinity
       let bytes = 0
       const batches = view.batches.filter((one, at) => {
+        if (at >= segmentEnd) return false
         if (errorCode !== 0 || first < 0 || at < first || bytes >= maxBytes || lastOffset(one) >= limit) return false
         bytes += one.length
         return true
@@ -194,6 +198,7 @@ export async function startFetcher({
 }: FetcherOptions = {}) {
   const time = new FakeTime()
   const broker = await start(time, fakeData(time))
+  broker.logs.enableReplicaState()
   const source = new ScriptedSource(time, replicas.length)
   const memory = new MemoryBudget(broker.ports, 4 * 1024 * 1024, () => {})
   const stops: TopicStop[] = []

@@ -22,6 +22,34 @@ describe('a mirror that meets holes', () => {
     }
   }
 
+  const tens = (...offsets: number[]) => offsets.map((offset) => batch(offset, 'k=v '.repeat(10).trim()))
+
+  for (const isNewEpoch of [false, true]) {
+    it(`reports a batch that a lowered base offset hides at the start of a segment${isNewEpoch ? ' and of an epoch' : ''}`, async () => {
+      const { progress, reelect, time, view } = await startFetcher()
+      Object.assign(view, { batches: tens(0, 10), segments: [2] })
+      await time.advance(1_000)
+      expect(progress()).to.not.have.property('hole')
+      if (isNewEpoch) await reelect()
+      view.batches.push(...tens(4, 30, 40))
+      for (let leader = 0; leader < 2; leader++) {
+        await time.advance(8_000)
+        expect(progress()).to.deep.include({ state: 'copying', logEndOffset: 50, hole: { offset: 20, endOffset: 30 } })
+        await reelect()
+      }
+      view.start = 30
+      await time.advance(8_000)
+      expect(progress()).to.not.have.property('hole')
+    })
+  }
+
+  it('reports no hole in a compacted topic', async () => {
+    const { progress, time, view } = await startFetcher(COMPACTED)
+    view.batches = tens(0, 30)
+    await time.advance(8_000)
+    expect(progress()).to.include({ logEndOffset: 40 }).and.not.have.property('hole')
+  })
+
   for (const kind of ['plain', 'transactional']) {
     for (const slices of [true, false]) {
       it(`reads a compacted topic at most three times (${kind}, ${slices ? 'sliced' : 'whole'} batches)`, async () => {

@@ -130,8 +130,11 @@ describe('Kafka listener with out-of-range values', () => {
     }
   })
 
-  it('a batch with timestamps beyond 2^53 is rejected with INVALID_TIMESTAMP', async () => {
-    for (const at of [27, 35]) {
+  it('a record timestamp beyond 2^53 exceeds the default limit, but a wrong max timestamp is corrected', async () => {
+    for (const [at, errorCode] of [
+      [27, ErrorCode.INVALID_TIMESTAMP],
+      [35, 0]
+    ] as const) {
       const records = buildBatch([{ key: null, value: null, headers: [], timestamp: Date.now() }])
       Buffer.from(records.buffer).writeBigInt64BE(2n ** 63n - 1n, records.byteOffset + at)
       seal(records, 0)
@@ -146,7 +149,7 @@ describe('Kafka listener with out-of-range values', () => {
           }
         ]
       })
-      expect(responses[0]!.partitionResponses[0]!.errorCode).to.equal(ErrorCode.INVALID_TIMESTAMP)
+      expect(responses[0]!.partitionResponses[0]!.errorCode).to.equal(errorCode)
     }
   })
 

@@ -147,20 +147,6 @@ describe('batch: checkBatch', () => {
         'offset -1'
       ],
       [
-        'base timestamp',
-        (bytes) => {
-          bytes[27] = 0x7f
-        },
-        '2^53'
-      ],
-      [
-        'max timestamp',
-        (bytes) => {
-          bytes[35] = 0x7f
-        },
-        '2^53'
-      ],
-      [
         'producer id',
         (bytes) => {
           bytes[43] = 0x7f

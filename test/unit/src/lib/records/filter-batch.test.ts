@@ -154,7 +154,7 @@ describe('RecordKeyWalker', () => {
         expect(walk.next()).to.equal(true)
         const found = walk.keyLength < 0 ? null : walk.bytes.slice(walk.keyFrom, walk.keyFrom + walk.keyLength)
         expect(found).to.deep.equal(key === null ? null : Uint8Array.from(key))
-        expect([walk.offset, walk.hasValue, batch.baseTimestamp(bytes) + walk.timestampDelta]).to.deep.equal([
+        expect([walk.offset, walk.hasValue, batch.baseTimestamp(bytes) + Number(walk.timestampDelta)]).to.deep.equal([
           offset,
           value !== null,
           timestamp

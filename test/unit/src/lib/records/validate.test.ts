@@ -300,7 +300,7 @@ describe('validate: records', () => {
     ['header key null', '14 00 00 00 02 6b 02 76 02 01 01', 'a header key has invalid length -1'],
     ['header value length -2', '14 00 00 00 02 6b 02 76 02 00 03', 'a header value has invalid length -2'],
     ['varint of 33 bits', '18 00 00 ff ff ff ff 1f 01 01 00 00 00', 'more than 32 bits'],
-    ['timestamp delta beyond 2^53', '1c 00 fe ff ff ff ff ff ff ff ff 01 00 01 01', 'outside the range ±(2^53−1)'],
+    ['timestamp delta of 65 bits', '1c 00 fe ff ff ff ff ff ff ff ff 03 00 01 01', 'more than 64 bits'],
     ['bytes after the last record', '10 00 00 00 02 6b 02 76 00 00', '1 trailing bytes'],
     [
       'the second record truncated',

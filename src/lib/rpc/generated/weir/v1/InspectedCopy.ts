@@ -1,5 +1,6 @@
 // Original file: src/proto/weir/v1/internal/replica.proto
 
+import type { CopyHole as _weir_v1_CopyHole, CopyHole__Output as _weir_v1_CopyHole__Output } from '../../weir/v1/CopyHole.ts';
 import type { Long } from '@grpc/proto-loader';
 
 export interface InspectedCopy {
@@ -18,7 +19,9 @@ export interface InspectedCopy {
   'bytesPerSecond'?: (number | string | Long);
   'offsetsPerSecond'?: (number | string | Long);
   'heldOffset'?: (number | string | Long);
+  'hole'?: (_weir_v1_CopyHole | null);
   '_heldOffset'?: "heldOffset";
+  '_hole'?: "hole";
 }
 
 export interface InspectedCopy__Output {
@@ -37,5 +40,7 @@ export interface InspectedCopy__Output {
   'bytesPerSecond': (number);
   'offsetsPerSecond': (number);
   'heldOffset'?: (number);
+  'hole'?: (_weir_v1_CopyHole__Output | null);
   '_heldOffset'?: "heldOffset";
+  '_hole'?: "hole";
 }
