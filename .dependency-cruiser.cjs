@@ -132,7 +132,7 @@ module.exports = {
     only('src/lib/kafka/', 'src/lib/base/'),
     only('src/lib/schema/', ports, 'src/lib/(base|os)/'),
     only('src/lib/kafka-client/', ports, 'src/lib/os/(scram|token-request)[.]ts$', 'src/lib/(base|kafka|metadata)/'),
-    only('src/lib/access/', ports, 'src/lib/(base|metadata)/'),
+    only('src/lib/access/', ports, 'src/lib/config/admin-keys[.]ts$', 'src/lib/(base|metadata)/'),
     only('src/lib/authentication/', ports, 'src/lib/os/(scram|token-keys)[.]ts$', 'src/lib/(access|base|metadata)/'),
     only('src/lib/rpc/', ports, sockets, 'src/lib/os/(host-resolver|system|thread)[.]ts$', 'src/lib/(base|records)/'),
     only(

@@ -16,6 +16,7 @@ import {
   type Result
 } from '../../src/lib/base/error-code.ts'
 import type { Principal } from '../../src/lib/base/principal.ts'
+import { quoteValue } from '../../src/lib/base/secrets.ts'
 import type { MetadataImage, TopicImage } from '../../src/lib/metadata/image.ts'
 import { mirroredTopicFault } from '../../src/lib/metadata/mirror.ts'
 import type { Partition } from './partition.ts'
@@ -234,5 +235,5 @@ function describeLeadershipError(
 }
 
 function quote(text: string): string {
-  return JSON.stringify(text.length > 249 ? `${text.slice(0, 249)}…` : text)
+  return quoteValue(text, 249)
 }

@@ -17,7 +17,6 @@ import { getOrCreate } from '../../src/lib/base/maps.ts'
 import { principalText } from '../../src/lib/base/principal.ts'
 import { INTERNAL_ERROR } from '../../src/lib/error-boundary.ts'
 import { SCHEMAS_TOPIC } from '../../src/lib/metadata/topic-name.ts'
-import { CONFIG_PARTS } from '../../src/lib/schema/contract.ts'
 import { InvalidSchemaError } from '../../src/lib/schema/errors.ts'
 import { ParserUnavailableError } from '../../src/lib/schema/parser/port.ts'
 import type { RoutedCaller } from '../cluster/coordinator-routing.ts'
@@ -239,9 +238,6 @@ export class RegistryShard implements Shard<RegistryRecord> {
   #audit({ caller, operation, request }: RegistryCall, result: Result<RegistryResponse>): void {
     if (operation.auditedAs === undefined) return
     const { requestId: _requestId, schema: _schema, subject, withRules: _withRules, ...fields } = request
-    // Metadata and the parameters of rules can hold secrets.
-    for (const name of Object.keys(fields.config ?? {}))
-      if (name in CONFIG_PARTS) fields.config = { ...fields.config, [name]: '[hidden]' }
     const { error, version } = result.ok ? result.value : { error: null, version: null }
     const rejection: Fault | undefined = error === null ? undefined : fault('INVALID_REQUEST', error.message)
     auditChange(this.#deps.access, caller.principal, operation.auditedAs, {

@@ -6,6 +6,7 @@
 
 import { supports } from '../../src/lib/base/features.ts'
 import { getOrCreate } from '../../src/lib/base/maps.ts'
+import { redactSetting } from '../../src/lib/base/secrets.ts'
 import { isLossRecord } from '../../src/lib/metadata/data-loss.ts'
 import type { ConfigEntries, MetadataImage, TopicImage } from '../../src/lib/metadata/image.ts'
 import { isConflictRecord } from '../../src/lib/metadata/log-conflict.ts'
@@ -26,8 +27,6 @@ import { copyChanges, mirrorChange } from './mirror-events.ts'
 import { PartitionChanges } from './partition-changes.ts'
 
 const VALUE_CHARS_MAX = 200
-/** No setting that the metadata accepts is a secret. This keeps one out of the history if it is ever added. */
-const SECRET_KEY = /password|secret|token|credential|jaas|\.key$/i
 
 type SettingRecord = ConfigRecord | BrokerFileRecord | GroupConfigRecord | QuotaRecord
 
@@ -249,6 +248,6 @@ class ChangeList {
 }
 
 function recordedValue(key: string, value: string): string {
-  if (SECRET_KEY.test(key)) return '(hidden)'
-  return value.length > VALUE_CHARS_MAX ? `${value.slice(0, VALUE_CHARS_MAX)}...` : value
+  const shown = redactSetting(key, value)
+  return shown.length > VALUE_CHARS_MAX ? `${shown.slice(0, VALUE_CHARS_MAX)}...` : shown
 }

@@ -8,6 +8,7 @@
 
 import { noop } from '../../src/lib/base/async.ts'
 import type { HistoryType } from '../../src/lib/base/history-kinds.ts'
+import { redactFields } from '../../src/lib/base/secrets.ts'
 import type { MetadataImage } from '../../src/lib/metadata/image.ts'
 import type { HistoryRecord, MetadataRecord, OriginRecord } from '../../src/lib/metadata/records.ts'
 import { changesOf } from './changes.ts'
@@ -143,6 +144,10 @@ export function originRecord(timeMs: number, origin: Origin): OriginRecord {
   return { kind: 'origin', timeMs: Math.floor(timeMs), json: JSON.stringify(origin) }
 }
 
+/** Decodes an entry. Secrets are removed here, so that the entries that earlier releases stored show none either. */
 export function eventOf({ type, json }: HistoryRecord): HistoryEvent {
-  return withLosses({ ...(JSON.parse(json) as HistoryEvent), type: type as HistoryType })
+  const event = withLosses({ ...(JSON.parse(json) as HistoryEvent), type: type as HistoryType })
+  // Transitions can list 100,000 partitions, and have no free text.
+  const { transitions: _transitions, ...rest } = event
+  return { ...event, ...redactFields(rest) }
 }

@@ -2,6 +2,7 @@
 
 import { isLoopback, isWildcard, parseAddress } from '../../src/lib/base/address.ts'
 import { WeirError, weirError } from '../../src/lib/base/error-code.ts'
+import { quoteValue } from '../../src/lib/base/secrets.ts'
 import { OLDEST_FEATURE_LEVEL, firstReleaseOf } from '../../src/lib/metadata/feature-level.ts'
 import { NetworkError, type Network } from '../../src/lib/ports.ts'
 import type { DescribeNodeResponse, NodeEndpoint } from '../../src/lib/rpc/messages.ts'
@@ -25,7 +26,7 @@ export function checkEndpoint({ id, address }: NodeEndpoint, members: readonly N
   if (!isWellFormed || (parseAddress(address)?.port ?? 0) === 0) {
     throw weirError(
       'INVALID_REQUEST',
-      `invalid address ${JSON.stringify(address.slice(0, ADDRESS_LENGTH_MAX))}`,
+      `invalid address ${quoteValue(address, ADDRESS_LENGTH_MAX)}`,
       `expected host:port, with at most ${ADDRESS_LENGTH_MAX} characters`
     )
   }

@@ -6,6 +6,7 @@ import { InvalidArgumentError, type Command } from 'commander'
 import { weirError, WeirError, type ErrorName } from '../lib/base/error-code.ts'
 import { printable, printableLines } from '../lib/base/printable.ts'
 import type { ConnectOptions, Weir } from '../client/types.ts'
+import { argumentRedactor, redactText } from '../lib/base/secrets.ts'
 import { readClientFile, type ClientFile } from '../lib/os/client-file.ts'
 import { DiskError, NetworkError } from '../lib/ports.ts'
 import { UsageError } from './parse.ts'
@@ -59,6 +60,8 @@ export interface ProcessIo {
   readonly sleep: (ms: number) => Promise<void>
 }
 
+type Redact = (text: string) => string
+
 export type Format = 'text' | 'json'
 
 interface GlobalOptions {
@@ -82,9 +85,10 @@ interface ConnectionOptions extends Pick<ConnectOptions, 'lazy' | 'timeoutMs'> {
 
 /**
  * Wraps `io` so that control characters in all command output are escaped, which prevents terminal escape injection.
- * The only exception is record payloads written to a pipe or a file, which are left unchanged.
+ * The only exception is record payloads written to a pipe or a file, which are left unchanged. `redact` removes the
+ * secrets from stderr.
  */
-function withEscaping(io: ProcessIo): ProcessIo {
+function withEscaping(io: ProcessIo, redact: Redact): ProcessIo {
   return {
     ...io,
     out: (text, mustBeRead) =>
@@ -97,7 +101,7 @@ function withEscaping(io: ProcessIo): ProcessIo {
         mustBeRead
       ),
     note: (text) => {
-      io.note(printableLines(text))
+      io.note(printableLines(redact(text)))
     },
     prompt: (question) => io.prompt(printableLines(question))
   }
@@ -107,9 +111,18 @@ export class CommandLine {
   readonly io: ProcessIo
   /** The exit code of the command. Undefined until the command finishes, and for commands that start a node. */
   exitCode: ExitCode | undefined
+  #redact: Redact = redactText
 
   constructor(io: ProcessIo) {
-    this.io = withEscaping(io)
+    this.io = withEscaping(io, this.redact)
+  }
+
+  /** Removes secrets from a message. */
+  readonly redact: Redact = (text) => this.#redact(text)
+
+  /** From now on, `redact` also removes the secrets that these arguments contain. */
+  hideSecretsOf(args: readonly string[]): void {
+    this.#redact = argumentRedactor(args)
   }
 
   /**
@@ -122,10 +135,8 @@ export class CommandLine {
     return async (...args) => {
       const command = args.at(-1) as Command
       const sourceOf = (name: string) => command.getOptionValueSourceWithGlobals(name)
-      const run = new CommandRun(this.io, command.optsWithGlobals<GlobalOptions>(), {
-        timeout: sourceOf('timeout') === 'cli',
-        bootstrap: sourceOf('bootstrap') !== 'default'
-      })
+      const explicit = { timeout: sourceOf('timeout') === 'cli', bootstrap: sourceOf('bootstrap') !== 'default' }
+      const run = new CommandRun(this.io, command.optsWithGlobals<GlobalOptions>(), explicit, this.redact)
       try {
         this.exitCode = (await execute(run, ...(args.slice(0, -1) as never[]))) ?? EXIT.success
       } catch (error) {
@@ -144,9 +155,11 @@ export class CommandRun {
   readonly timeoutMs: number
   readonly #globals: GlobalOptions
   readonly #explicit: ExplicitOptions
+  readonly #redact: Redact
   #weir: Promise<Weir> | undefined
 
-  constructor(io: ProcessIo, globals: GlobalOptions, explicit: ExplicitOptions) {
+  constructor(io: ProcessIo, globals: GlobalOptions, explicit: ExplicitOptions, redact: Redact) {
+    this.#redact = redact
     this.io = io
     this.#globals = globals
     this.#explicit = explicit
@@ -259,7 +272,8 @@ export class CommandRun {
 
   /** Reports an error in the chosen format and returns the exit code. Rethrows unexpected errors. */
   async fail(error: unknown, extra: Readonly<Record<string, unknown>> = {}): Promise<ExitCode> {
-    const failure = toCommandFailure(error)
+    const { hint, message, ...rest } = toCommandFailure(error)
+    const failure = { ...rest, message: this.#redact(message), hint: hint && this.#redact(hint) }
     const text = failure.hint === undefined ? failure.message : `${failure.message}\n${failure.hint}`
     // Indent continuation lines, so that a name containing a newline cannot forge a separate error message.
     this.io.note(`error: ${text.replaceAll('\n', '\n  ')}\n`)

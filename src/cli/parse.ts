@@ -2,6 +2,7 @@
 // UsageError that describes the expected format.
 
 import type { Position, ResetTarget } from '../client/types.ts'
+import { quoteValue, redactSetting } from '../lib/base/secrets.ts'
 
 /** An error in the command line or its input. Results in exit code 2. */
 export class UsageError extends Error {
@@ -188,7 +189,8 @@ export function parsePair(text: string): readonly [string, string] {
 export function collectPair(text: string, previous: Readonly<Record<string, string>> = {}): Record<string, string> {
   const [key, value] = parsePair(text)
   if (Object.hasOwn(previous, key) && previous[key] !== value) {
-    throw new UsageError(`conflicting values for ${key}: ${quoted(previous[key] ?? '')} and ${quoted(value)}`)
+    const values = [previous[key] ?? '', value].map((one) => quoted(redactSetting(key, one)))
+    throw new UsageError(`conflicting values for ${key}: ${values.join(' and ')}`)
   }
   // `Object.fromEntries` keeps `__proto__` as an ordinary key, so that the server can reject it as unknown.
   return Object.fromEntries([...Object.entries(previous), [key, value]])
@@ -239,7 +241,7 @@ export function expandEscapes(text: string): string {
 }
 
 export function quoted(text: string): string {
-  return JSON.stringify(text.length > 80 ? `${text.slice(0, 80)}…` : text)
+  return quoteValue(text, 80)
 }
 
 export interface TopicOrPartition {

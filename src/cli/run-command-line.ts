@@ -21,6 +21,7 @@ export async function runCli(
   args: readonly string[],
   cli: CommandLine
 ): Promise<number | undefined> {
+  cli.hideSecretsOf(args)
   let written = Promise.resolve()
   const program = commandTree(commands, cli, {
     writeOut: (text) => {
@@ -40,7 +41,11 @@ export async function runCli(
       const message = error.code === 'commander.help' ? 'missing command' : error.message.replace(/^error: /, '')
       await cli.io.out(
         `${JSON.stringify({
-          error: errorDocument({ code: 'USAGE', message, hint: 'list commands with `weir --help`' })
+          error: errorDocument({
+            code: 'USAGE',
+            message: cli.redact(message),
+            hint: 'list commands with `weir --help`'
+          })
         })}\n`
       )
     }

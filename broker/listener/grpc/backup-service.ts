@@ -5,7 +5,6 @@ import { NO_METADATA, type Access } from '../../../src/lib/access/authorizer.ts'
 import { authorizedUnary } from '../../../src/lib/access/cluster-methods.ts'
 import { auditChange } from '../../../src/lib/access/operation-audit.ts'
 import { actionOf } from '../../../src/lib/access/operations.ts'
-import { withoutCredentials } from '../../../src/lib/base/bucket-url.ts'
 import { throwIf, valueOf } from '../../../src/lib/base/error-code.ts'
 import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
 import { checkItemCount } from '../../../src/lib/metadata/item-limit.ts'
@@ -112,7 +111,7 @@ export function backupService(deps: BackupServiceDependencies): readonly Handler
       const { dryRun, url, ...selection } = request
       if (dryRun) return valueOf(result)
       auditChange(access, caller.principal, 'Backups/RestoreCluster', {
-        request: { url: withoutCredentials(url), ...selection },
+        request: { url, ...selection },
         fault: result.ok ? undefined : result.fault
       })
       return valueOf(result)

@@ -7,6 +7,7 @@ import { ErrorCode, fault, throwIf, valueOf, weirError, type Fault } from '../..
 import { FEATURE_LEVELS } from '../../../src/lib/base/features.ts'
 import { getOrCreate } from '../../../src/lib/base/maps.ts'
 import { NODE } from '../../../src/lib/base/principal.ts'
+import { quoteValue } from '../../../src/lib/base/secrets.ts'
 import { StringMap } from '../../../src/lib/base/string-map.ts'
 import { wireResource } from '../../../src/lib/config/admin-resources.ts'
 import { groupConfig } from '../../../src/lib/config/group-config.ts'
@@ -71,7 +72,7 @@ export function checkWorkerSettings(
   const unused = new Set(NAMES)
   for (const { key, value } of settings.entries) {
     if (!unused.delete(key)) {
-      const problem = `the setting ${JSON.stringify(key.slice(0, 100))} is repeated, or cannot be set by a worker`
+      const problem = `the setting ${quoteValue(key, 100)} is repeated, or cannot be set by a worker`
       return fault('INVALID_CONFIG', problem, `a worker can set ${NAMES.join(', ')}`)
     }
     const parsed = parseValue(key, lookup(GROUP_KEYS, key)!, value)

@@ -5,6 +5,7 @@ import type { Command } from 'commander'
 import { HISTORY_PAGE_MAX, HISTORY_TYPES } from '../../lib/base/history-kinds.ts'
 import { printable } from '../../lib/base/printable.ts'
 import type { HistoryEntry, HistoryPage, HistoryType } from '../../client/types.ts'
+import { quoteValue } from '../../lib/base/secrets.ts'
 import { option, type CommandLine, type CommandRun } from '../command-run.ts'
 import { integer, parseTime, parseTopicOrPartition, UsageError, type TopicOrPartition } from '../parse.ts'
 
@@ -77,7 +78,7 @@ function parseTypes(text: string): readonly HistoryType[] {
   return [...new Set(text.split(','))].map((name) => {
     const type = HISTORY_TYPES.find((known) => known === name.trim())
     if (type !== undefined) return type
-    throw new UsageError(`unknown type ${JSON.stringify(name.slice(0, 100))}`, `use ${HISTORY_TYPES.join(', ')}`)
+    throw new UsageError(`unknown type ${quoteValue(name, 100)}`, `use ${HISTORY_TYPES.join(', ')}`)
   })
 }
 
@@ -89,7 +90,7 @@ function parseMoment(text: string): Moment {
   }
   if (!/^(?:\d{4}-|\d{10,}$)/.test(text)) {
     throw new UsageError(
-      `invalid time ${JSON.stringify(text.slice(0, 100))}`,
+      `invalid time ${quoteValue(text, 100)}`,
       'expected an age such as 90s, 30m, 12h or 7d, a time such as 2026-01-31T08:00Z, or epoch milliseconds'
     )
   }

@@ -2,6 +2,7 @@
 
 import { type WeirError, weirError } from '../../lib/base/error-code.ts'
 import { printable } from '../../lib/base/printable.ts'
+import { redactText } from '../../lib/base/secrets.ts'
 import { HttpClient, type HttpOutcome } from '../../lib/os/http-client.ts'
 import { systemClock, systemTimers } from '../../lib/os/system.ts'
 import { Lifetime } from '../lifetime.ts'
@@ -131,7 +132,6 @@ function rejectionOf(
   if (typeof code !== 'number' || statusOf(code) !== status || typeof message !== 'string') {
     return registryError(status, summary, hint)
   }
-  const redacted = secrets.reduce((text, secret) => text.replaceAll(secret, '***'), message)
-  const text = printable(redacted.slice(0, MESSAGE_CHARACTERS_MAX))
+  const text = printable(redactText(message, secrets).slice(0, MESSAGE_CHARACTERS_MAX))
   return registryError(code, code === status || status === 401 ? `${summary}: ${text}` : text, hint)
 }

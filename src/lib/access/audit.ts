@@ -2,6 +2,8 @@
 
 import { ErrorCode, errorName, type Fault } from '../base/error-code.ts'
 import { principalText, type Principal } from '../base/principal.ts'
+import { redactFields } from '../base/secrets.ts'
+import { isKnownSetting } from '../config/admin-keys.ts'
 import type { Clock, LogFields, Logger } from '../ports.ts'
 
 /**
@@ -44,7 +46,7 @@ export interface AuditedChange {
   readonly method: string
   /** The resource, formatted as `TYPE:name`. */
   readonly resource: string
-  /** The part of the request that concerns the resource. Byte fields are never logged, as they may be secrets. */
+  /** The part of the request that concerns the resource. It is logged without byte fields and secrets. */
   readonly request?: unknown
   /** The error, or undefined if the change succeeded. */
   readonly fault: Pick<Fault, 'code' | 'message'> | undefined
@@ -87,7 +89,7 @@ export class AuditLog {
     this.#log(outcome === 'changed' ? 'info' : 'warn', outcome, principal, {
       method,
       resource: truncate(resource),
-      request: truncate(JSON.stringify(loggable(request) ?? {}), REQUEST_CHARS_MAX),
+      request: truncate(JSON.stringify(redactFields(loggable(request) ?? {}, isKnownSetting)), REQUEST_CHARS_MAX),
       ...(fault === undefined ? {} : { error: errorName(fault.code), why: truncate(fault.message) }),
       ...(isRepeat ? { repeated: true } : {}),
       ...extraFields

@@ -4,6 +4,7 @@
 import { fault, type ErrorName, type Fault } from '../base/error-code.ts'
 import { getOrCreate, groupByKey } from '../base/maps.ts'
 import { canonicalHost, principalText, type Principal } from '../base/principal.ts'
+import { quoteValue } from '../base/secrets.ts'
 import { StringMap } from '../base/string-map.ts'
 import { CLUSTER_NAME, WILDCARD, OPERATIONS, type Acl, type Operation, type ResourceType } from '../metadata/acl.ts'
 import { DEAD_JOBS_TOPIC, INTERNAL_TOPICS } from '../metadata/topic-name.ts'
@@ -185,7 +186,7 @@ export class Authorizer implements Access {
     if (action === 'createTopic' && this.decide(principal, operation, 'CLUSTER').isAllowed) return undefined
     if (action === 'initProducerId' && this.#isAllowedOnSomeTopic(principal, 'WRITE')) return undefined
     const subject = `${principal.type.toLowerCase()} ${JSON.stringify(principal.name)}`
-    const shown = resource === 'CLUSTER' ? '' : ` ${JSON.stringify(name.slice(0, 249))}`
+    const shown = resource === 'CLUSTER' ? '' : ` ${quoteValue(name, 249)}`
     return fault(
       ERRORS[resource],
       `${subject} is not authorized to ${operation} ${NOUNS[resource]}${shown}`,

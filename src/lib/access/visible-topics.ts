@@ -2,6 +2,7 @@
 
 import { err, errFrom, fault, type Fault, type Result } from '../base/error-code.ts'
 import type { Principal } from '../base/principal.ts'
+import { quoteValue } from '../base/secrets.ts'
 import { topicByName, type MetadataImage, type TopicImage } from '../metadata/image.ts'
 import { topicNameFault } from '../metadata/topic-name.ts'
 import type { Access } from './authorizer.ts'
@@ -31,7 +32,7 @@ export function findTopic(
   if (denial !== undefined) return errFrom(denial)
   const topic = topicByName(image, name)
   if (topic !== undefined) return { ok: true, value: topic }
-  const shown = JSON.stringify(name.length > NAME_CHARS_MAX ? `${name.slice(0, NAME_CHARS_MAX)}…` : name)
+  const shown = quoteValue(name, NAME_CHARS_MAX)
   return err(
     'UNKNOWN_TOPIC_OR_PARTITION',
     `topic ${shown} does not exist`,

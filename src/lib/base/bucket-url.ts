@@ -1,6 +1,7 @@
 // The URL of a bucket: `s3://bucket/prefix` or `file:///directory`. It is published, so it cannot contain credentials.
 
 import { fault, type Fault } from './error-code.ts'
+import { quoteValue } from './secrets.ts'
 
 export const BUCKET_URL =
   /^(?=.{1,500}$)(?!.*\/\.\.?(\/|$))(s3:\/\/[\w.-]+(\/[\w.=+-]+)*|file:\/\/(\/[^/?#\p{Cc}]+)+)\/?$/u
@@ -9,11 +10,5 @@ export const BUCKET_URL_FORMS =
 
 export function bucketUrlFault(url: string): Fault | undefined {
   if (BUCKET_URL.test(url)) return undefined
-  const shown = JSON.stringify(withoutCredentials(url).slice(0, 100))
-  return fault('INVALID_REQUEST', `invalid bucket URL ${shown}: expected ${BUCKET_URL_FORMS}`)
-}
-
-/** Replaces the user information and the query of a URL, which may be invalid. */
-export function withoutCredentials(url: string): string {
-  return url.replace(/^(\w+:\/\/)?.*@/s, '$1…@').replace(/\?.*/s, '?…')
+  return fault('INVALID_REQUEST', `invalid bucket URL ${quoteValue(url, 100)}: expected ${BUCKET_URL_FORMS}`)
 }

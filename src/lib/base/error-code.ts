@@ -1,6 +1,7 @@
 // Kafka's error codes, and the types that represent expected errors. Internal code returns errors as values (see
 // `Result`), and API boundaries throw `WeirError`.
 
+import { redactText } from './secrets.ts'
 import { shareClass } from './shared-class.ts'
 
 const TABLE = {
@@ -207,9 +208,11 @@ export function errFrom(reason: Fault): Err {
  */
 const MESSAGE_CHARACTERS_MAX = 8_000
 
+/** Creates an error. Secrets are removed from its text. */
 export function fault(name: ErrorName, text: string, hint?: string): Fault {
-  const message = text.length <= MESSAGE_CHARACTERS_MAX ? text : `${text.slice(0, MESSAGE_CHARACTERS_MAX)}…`
-  return hint === undefined ? { code: ErrorCode[name], message } : { code: ErrorCode[name], message, hint }
+  const code = ErrorCode[name]
+  const message = redactText(text.length <= MESSAGE_CHARACTERS_MAX ? text : `${text.slice(0, MESSAGE_CHARACTERS_MAX)}…`)
+  return hint === undefined ? { code, message } : { code, message, hint: redactText(hint) }
 }
 
 /** The error with which SDK promises reject. Service handlers throw it to reject a whole call. */
@@ -222,11 +225,12 @@ export class WeirError extends Error {
   declare readonly metadata?: Fault['metadata']
 
   constructor(from: Fault, cause?: unknown) {
-    super(from.message, { cause })
+    // The error may come from an older node or another system.
+    super(redactText(from.message), { cause })
     this.name = errorName(from.code)
     this.code = from.code
     this.retriable = isRetriable(from.code)
-    this.hint = from.hint
+    this.hint = from.hint && redactText(from.hint)
     this.leader = from.leader
     if (from.metadata !== undefined) this.metadata = from.metadata
   }

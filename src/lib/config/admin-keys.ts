@@ -80,6 +80,11 @@ export const ADMIN_KEYS: Readonly<Record<AdminScope, KeyTable>> = {
   broker: { ...KAFKA_BROKER_KEYS, ...BROKER_KEYS, ...CONTROLLER_KEYS_ON_BROKERS }
 }
 
+/** True if a topic, a group, a broker or a controller has a setting of this name. */
+export function isKnownSetting(name: string): boolean {
+  return [...Object.values(ADMIN_KEYS), CONTROLLER_KEYS].some((table) => lookup(table, name) !== undefined)
+}
+
 // ---- normalization ----------------------------------------------------------------------------------------
 
 const JAVA_LONG = /^[+-]?0*(\d{1,19})$/

@@ -6,6 +6,7 @@ import { createRequire } from 'node:module'
 
 import type * as Yaml from 'yaml'
 
+import { redactText } from '../base/secrets.ts'
 import { decodeTextFile } from '../base/text-file.ts'
 
 const FILE_BYTES_MAX = 1024 * 1024
@@ -29,9 +30,10 @@ export interface FileEntry {
 export class ConfigError extends Error {
   readonly faults: readonly string[]
   constructor(faults: readonly string[]) {
-    super(faults.join('\n'))
+    const shown = faults.map((text) => redactText(text))
+    super(shown.join('\n'))
     this.name = 'ConfigError'
-    this.faults = faults
+    this.faults = shown
   }
 }
 

@@ -1,7 +1,7 @@
 // Defines what a setting is, and how its value is parsed and formatted.
 
-import { withoutCredentials } from '../base/bucket-url.ts'
 import { err, fault, ok, type Fault, type Result } from '../base/error-code.ts'
+import { redactValue } from '../base/secrets.ts'
 import { nearest } from '../base/spelling.ts'
 
 export interface NodeAddress {
@@ -51,8 +51,6 @@ interface TextKey extends KeyBase {
   readonly default: string
   readonly form?: RegExp
   readonly expected?: string
-  /** The value is a URL. An error omits the parts that may contain a password. */
-  readonly isUrl?: true
   /** A file may give the value as a list, although its reported type is text, as in earlier releases. */
   readonly joinsList?: true
   readonly list?: true
@@ -104,8 +102,7 @@ export const ADDRESS = /^(\[[0-9a-fA-F:.]+\]|[A-Za-z0-9._-]+):\d{1,5}$/
 
 /** Parses and validates one value. Long.MAX_VALUE, which Kafka's tools use for "no limit", is read as 2^53−1. */
 export function parseValue(name: string, key: Key, text: string): Result<ValueOf<Key>> {
-  const bad = (expected: string, shown = text) =>
-    err('INVALID_CONFIG', `${name}=${show(shown)}: expected ${expected}`, key.doc)
+  const bad = (expected: string) => err('INVALID_CONFIG', `${name}=${show(text)}: expected ${expected}`, key.doc)
   switch (key.type) {
     case 'fixed': {
       const isSupported = text === key.default || (text === KAFKA_FOREVER && key.default === String(FOREVER))
@@ -135,7 +132,7 @@ export function parseValue(name: string, key: Key, text: string): Result<ValueOf
     }
     case 'text':
       if (key.form === undefined || key.form.test(text)) return ok(text)
-      return bad(key.expected ?? 'text', key.isUrl === true ? withoutCredentials(text) : text)
+      return bad(key.expected ?? 'text')
     case 'nodes': {
       const nodes = text.split(',').map((part) => /^(\d{1,10})@(.+)$/.exec(part.trim()))
       if (nodes.some((node) => node === null || !ADDRESS.test(node[2]!))) return bad('id@host:port,id@host:port,…')
@@ -152,7 +149,8 @@ export function formatValue(value: ValueOf<Key>): string {
 }
 
 function show(text: string): string {
-  const short = text.length > 60 ? `${text.slice(0, 60)}… (${text.length} characters)` : text
+  const shown = redactValue(text)
+  const short = shown.length > 60 ? `${shown.slice(0, 60)}… (${text.length} characters)` : shown
   return JSON.stringify(short)
 }
 

@@ -38,7 +38,6 @@ export const REMOTE_KEYS = {
     type: 'text',
     default: '',
     form: new RegExp(`^$|${BUCKET_URL.source}`, 'u'),
-    isUrl: true,
     expected: BUCKET_URL_FORMS,
     doc:
       'The bucket for tiered storage and backups: `s3://bucket/prefix`, or `file:///directory` if all brokers share ' +
@@ -48,7 +47,6 @@ export const REMOTE_KEYS = {
     type: 'text',
     default: '',
     form: /^$|^https?:\/\/[^\s@?#]{1,500}$/,
-    isUrl: true,
     expected: 'https://host:port or http://host:port, without credentials',
     doc: 'The address of an S3-compatible server, such as MinIO. Requests to it are path-style. If empty, AWS is used'
   },

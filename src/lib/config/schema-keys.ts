@@ -20,7 +20,6 @@ export const SCHEMA_KEYS = {
     default: '',
     form: /^$|^https?:\/\/[^\s@?#]{1,2000}$/,
     expected: 'an http:// or https:// URL without credentials, or empty',
-    isUrl: true,
     doc: 'An external schema registry with which the console decodes records, instead of the built-in one'
   },
   'schema.registry.credentials.file': {

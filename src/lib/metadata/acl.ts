@@ -1,6 +1,7 @@
 // Kafka-compatible access control lists (ACLs): their types, validation and filter matching.
 
 import { err, type Result } from '../base/error-code.ts'
+import { quoteValue } from '../base/secrets.ts'
 
 /** The codes that the Kafka protocol uses for resource types. Each is encoded as one byte. */
 export const KAFKA_RESOURCE_TYPES = {
@@ -94,7 +95,7 @@ export function aclOf(given: AclStrings): Result<Acl> {
       : undefined) ??
     (PRINCIPAL.test(principal)
       ? undefined
-      : `invalid principal ${JSON.stringify(principal.slice(0, 100))}: expected TYPE:NAME, such as User:alice`) ??
+      : `invalid principal ${quoteValue(principal, 100)}: expected TYPE:NAME, such as User:alice`) ??
     [resourceName, principal, host].map(lengthFault).find((one) => one !== undefined)
   return problem === undefined ? { ok: true, value: { ...given } as Acl } : err('INVALID_REQUEST', problem)
 }
@@ -118,7 +119,7 @@ function nameFault(
   const value = given[field]
   return value === undefined || Object.hasOwn(names, value)
     ? undefined
-    : `invalid ${field} ${JSON.stringify(value.slice(0, 100))}: expected one of ${Object.keys(names).join(', ')}`
+    : `invalid ${field} ${quoteValue(value, 100)}: expected one of ${Object.keys(names).join(', ')}`
 }
 
 function lengthFault(name: string): string | undefined {

@@ -3,6 +3,7 @@
 import { parseAddress } from '../base/address.ts'
 import { fault, type Fault } from '../base/error-code.ts'
 import { FEATURE_LEVELS } from '../base/features.ts'
+import { quoteValue } from '../base/secrets.ts'
 import { checkFeatureLevel } from './feature-level.ts'
 import type { MirrorConnection } from './mirror-changes.ts'
 import {
@@ -32,7 +33,7 @@ function invalid(message: string, hint?: string): Fault {
 export function checkMirrorName(name: string): Fault | undefined {
   if (NAME.test(name)) return undefined
   return invalid(
-    `invalid mirror name ${JSON.stringify(name.slice(0, 100))}: ` +
+    `invalid mirror name ${quoteValue(name, 100)}: ` +
       'expected 1 to 100 characters from [A-Za-z0-9._-], starting with a letter or digit'
   )
 }

@@ -2,6 +2,7 @@
 // directory names and metrics.
 
 import { fault, type Fault } from '../base/error-code.ts'
+import { quoteValue } from '../base/secrets.ts'
 import type { Operation } from './acl.ts'
 
 const LENGTH_MAX = 249
@@ -80,7 +81,7 @@ export function topicNameFault(name: string): Fault | undefined {
   if (/^[A-Za-z0-9._-]+$/.test(name) && name.length <= LENGTH_MAX && name !== '.' && name !== '..') return undefined
   return fault(
     'INVALID_TOPIC_EXCEPTION',
-    `invalid topic name ${JSON.stringify(name.slice(0, LENGTH_MAX))}: ` +
+    `invalid topic name ${quoteValue(name, LENGTH_MAX)}: ` +
       `expected 1 to ${LENGTH_MAX} characters from [A-Za-z0-9._-], other than "." and ".."`
   )
 }

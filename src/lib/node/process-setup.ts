@@ -2,6 +2,7 @@
 // crash policy.
 
 import { WeirError } from '../base/error-code.ts'
+import { redactText } from '../base/secrets.ts'
 import { ConfigError, loadConfig } from '../config/config.ts'
 import { ignoredVariables } from '../config/environment.ts'
 import type { ConfigOf, KeyTable } from '../config/keys.ts'
@@ -71,6 +72,6 @@ function readConfig<T extends KeyTable>(
 export function reportStartupError(kind: string, error: unknown): void {
   const expected = error instanceof WeirError || error instanceof DiskError || error instanceof NetworkError
   if (!expected) throw error
-  writeError(`${kind} cannot start: ${error.message}\n`)
+  writeError(`${kind} cannot start: ${redactText(error.message)}\n`)
   if (error instanceof WeirError && error.hint !== undefined) writeError(`  ${error.hint}\n`)
 }

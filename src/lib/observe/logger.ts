@@ -1,5 +1,6 @@
-// Implements the Logger port with pino. Writes one JSON object per line, without buffering.
+// Implements the Logger port with pino. Writes one JSON object per line, without buffering and without secrets.
 
+import { redactFields, redactText } from '../base/secrets.ts'
 import type { LogFields, Logger } from '../ports.ts'
 import { pino, stdTimeFunctions, type Pino } from './pino-package.ts'
 
@@ -50,19 +51,19 @@ class PinoLogger implements Logger {
   }
 
   debug(text: string, fields?: LogFields): void {
-    if (this.#isEnabled('debug')) this.#pino.debug(fields, text)
+    if (this.#isEnabled('debug')) this.#pino.debug(redactFields(fields), redactText(text))
   }
   info(text: string, fields?: LogFields): void {
-    if (this.#isEnabled('info')) this.#pino.info(fields, text)
+    if (this.#isEnabled('info')) this.#pino.info(redactFields(fields), redactText(text))
   }
   warn(text: string, fields?: LogFields): void {
-    if (this.#isEnabled('warn')) this.#pino.warn(fields, text)
+    if (this.#isEnabled('warn')) this.#pino.warn(redactFields(fields), redactText(text))
   }
   error(text: string, fields?: LogFields): void {
-    if (this.#isEnabled('error')) this.#pino.error(fields, text)
+    if (this.#isEnabled('error')) this.#pino.error(redactFields(fields), redactText(text))
   }
   with(fields: LogFields): Logger {
-    return new PinoLogger(this.#pino.child(fields), this.#threshold, this.#alwaysRank)
+    return new PinoLogger(this.#pino.child(redactFields(fields)), this.#threshold, this.#alwaysRank)
   }
   neverQuieter(): Logger {
     return new PinoLogger(this.#pino, this.#threshold, this.#threshold.initialRank)

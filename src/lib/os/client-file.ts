@@ -8,6 +8,7 @@ import { readFileSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 
 import { weirError } from '../base/error-code.ts'
+import { redactJsonError } from '../base/secrets.ts'
 
 /** Paths of PEM files. */
 export interface ClientTls {
@@ -61,7 +62,7 @@ function readJson(file: string): unknown {
   } catch (error) {
     throw weirError(
       'INVALID_CONFIG',
-      `cannot read client file ${file}: ${(error as Error).message}`,
+      `cannot read client file ${file}: ${redactJsonError(error as Error)}`,
       'check the path, or run `weir secure client DIR NAME` to create one'
     )
   }

@@ -6,6 +6,7 @@ import { homedir } from 'node:os'
 import { join } from 'node:path'
 
 import { weirError } from '../base/error-code.ts'
+import { redactJsonError } from '../base/secrets.ts'
 import type { ClientFile } from './client-file.ts'
 import { writeOutputFile } from './output-file.ts'
 
@@ -37,7 +38,11 @@ export function readContexts(file = contextsFile()): Contexts {
     throw new SyntaxError('missing "contexts" object')
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return { current: undefined, contexts: {} }
-    throw weirError('INVALID_CONFIG', `cannot read ${file}: ${(error as Error).message}`, 'fix or delete the file')
+    throw weirError(
+      'INVALID_CONFIG',
+      `cannot read ${file}: ${redactJsonError(error as Error)}`,
+      'fix or delete the file'
+    )
   }
 }
 
