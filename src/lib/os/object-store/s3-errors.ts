@@ -59,6 +59,13 @@ const MEANINGS = new Map<string, Meaning>([
   ['RequestTimeTooSkewed', ['unavailable', "this machine's clock is wrong"]]
 ])
 
+/** The server does not accept a request in this form. It may accept one without an optional header or operation. */
+export class RequestRejected extends ObjectStoreError {}
+
+const REJECTION_STATUSES: ReadonlySet<number | undefined> = new Set([400, 405, 501])
+/** These errors have the status 400, but a transfer has failed. */
+const TRANSFER_ERRORS: ReadonlySet<string> = new Set(['BadDigest', 'IncompleteBody', 'RequestTimeout'])
+
 interface SdkError {
   readonly name?: string
   readonly message?: string
@@ -74,9 +81,12 @@ export function asStoreError(error: unknown): ObjectStoreError {
   const isSystemError = typeof errno === 'string'
   const fallback =
     status === 401 || status === 403 ? NOT_ALLOWED : isSystemError ? systemMeaning(errno, syscall) : FAILED
-  const [code, text] = encryptionMeaning(name, message) ?? MEANINGS.get(name) ?? fallback
+  const meaning = encryptionMeaning(name, message) ?? MEANINGS.get(name) ?? fallback
+  const isRejected = meaning === FAILED && REJECTION_STATUSES.has(status) && !TRANSFER_ERRORS.has(name)
+  const [code, text] = meaning
   const label = /^[\w.:]{1,60}$/.exec(isSystemError ? errno : name)?.[0] ?? 'unknown error'
-  return new ObjectStoreError(code, `${text} (${label}${status === undefined ? '' : `, HTTP ${status}`})`)
+  const described = `${text} (${label}${status === undefined ? '' : `, HTTP ${status}`})`
+  return isRejected ? new RequestRejected(code, described) : new ObjectStoreError(code, described)
 }
 
 function encryptionMeaning(name: string, message: string): Meaning | undefined {

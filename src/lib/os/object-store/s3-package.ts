@@ -1,6 +1,7 @@
 // The parts of the AWS SDK that Weir uses. The build embeds them in this module.
 
 export {
+  DeleteObjectCommand,
   DeleteObjectsCommand,
   GetObjectCommand,
   ListObjectsV2Command,

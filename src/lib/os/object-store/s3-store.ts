@@ -1,6 +1,5 @@
 // Stores objects in S3 or a compatible server. It uses no conditional or multipart requests, which some servers ignore.
 
-import { createHash } from 'node:crypto'
 import { addAbortSignal, Readable } from 'node:stream'
 import { finished } from 'node:stream/promises'
 
@@ -13,7 +12,9 @@ import {
   type StoredObject
 } from '../../ports.ts'
 import { asStoreError } from './s3-errors.ts'
+import { editing, Fallbacks, removeTelemetry, useContentMd5 } from './s3-options.ts'
 import {
+  DeleteObjectCommand,
   DeleteObjectsCommand,
   GetObjectCommand,
   ListObjectsV2Command,
@@ -29,11 +30,16 @@ const DEFAULT_REGION = 'us-east-1'
 const AGENT = { keepAlive: true, maxSockets: 128, timeout: 5_000 }
 /** Less does not count as progress, so that a server cannot hold a request forever by sending single bytes. */
 const CHUNK_BYTES = 64 * 1024
+const PARALLEL_DELETES = 8
+
+type BodyHash = 'md5' | 'sha256'
 
 export class S3Store implements StoreCalls {
   readonly #location: ObjectStoreLocation
   readonly #bucket: string
   readonly #prefix: string
+  readonly #puts = new Fallbacks()
+  readonly #deletes = new Fallbacks()
   #client: Promise<S3Client> | undefined
 
   constructor(location: ObjectStoreLocation) {
@@ -43,7 +49,14 @@ export class S3Store implements StoreCalls {
     this.#prefix = path.map((part) => `${part}/`).join('')
   }
 
-  async put({ key, bytes }: PutRequest, abortSignal: AbortSignal, onProgress: () => void): Promise<StoredObject> {
+  put(request: PutRequest, abortSignal: AbortSignal, onProgress: () => void): Promise<StoredObject> {
+    return this.#puts.send([
+      () => this.#put(request, 'md5', abortSignal, onProgress),
+      () => this.#put(request, 'sha256', abortSignal, onProgress)
+    ])
+  }
+
+  async #put({ key, bytes }: PutRequest, hash: BodyHash, abortSignal: AbortSignal, onProgress: () => void) {
     const { encryption, kmsKeyId } = this.#location
     const command = new PutObjectCommand({
       Bucket: this.#bucket,
@@ -53,6 +66,7 @@ export class S3Store implements StoreCalls {
       ServerSideEncryption: (encryption || (kmsKeyId ? 'aws:kms' : undefined)) as ServerSideEncryption | undefined,
       SSEKMSKeyId: kmsKeyId || undefined
     })
+    if (hash === 'md5') command.middlewareStack.add(...editing(useContentMd5))
     const bodies: Readable[] = []
     // Only a stream shows progress. It replaces the bytes last, because hashing and a region redirect read them too.
     command.middlewareStack.add(
@@ -115,13 +129,37 @@ export class S3Store implements StoreCalls {
     }
   }
 
-  delete(keys: readonly string[], abortSignal: AbortSignal): Promise<void> {
+  delete(keys: readonly string[], abortSignal: AbortSignal, onProgress: () => void): Promise<void> {
+    return this.#deletes.send([
+      () => this.#deleteBatch(keys, 'md5', abortSignal),
+      () => this.#deleteBatch(keys, 'sha256', abortSignal),
+      () => this.#deleteEach(keys, abortSignal, onProgress)
+    ])
+  }
+
+  #deleteBatch(keys: readonly string[], hash: BodyHash, abortSignal: AbortSignal): Promise<void> {
     const objects = keys.map((key) => ({ Key: this.#nameOf(key) }))
     const command = new DeleteObjectsCommand({ Bucket: this.#bucket, Delete: { Objects: objects, Quiet: true } })
+    if (hash === 'md5') command.middlewareStack.add(...editing(useContentMd5))
     return this.#withClient(abortSignal, async (client) => {
       const { Errors: errors } = await client.send(command, { abortSignal })
       const failed = errors?.find(({ Code }) => Code !== 'NoSuchKey')
       if (failed !== undefined) throw asStoreError({ name: failed.Code })
+    })
+  }
+
+  #deleteEach(keys: readonly string[], abortSignal: AbortSignal, onProgress: () => void): Promise<void> {
+    const names = keys.map((key) => this.#nameOf(key))
+    return this.#withClient(abortSignal, async (client) => {
+      const deleteOne = async (Key: string) => {
+        const command = new DeleteObjectCommand({ Bucket: this.#bucket, Key })
+        await client.send(command, { abortSignal }).catch((error: unknown) => {
+          if (asStoreError(error).code !== 'missing') throw error
+        })
+        onProgress()
+      }
+      for (let at = 0; at < names.length; at += PARALLEL_DELETES)
+        await Promise.all(names.slice(at, at + PARALLEL_DELETES).map(deleteOne))
     })
   }
 
@@ -164,18 +202,7 @@ async function createClient({ endpoint, region }: ObjectStoreLocation): Promise<
     requestHandler: { httpAgent: AGENT, httpsAgent: AGENT }
   }
   const client = new S3Client(config)
-  client.middlewareStack.add(
-    (next) => (call) => {
-      const { body, headers } = call.request as { body?: string | Uint8Array; headers: Record<string, string> }
-      // Only Content-MD5 is verified by all servers. The signature covers it, so a second hash is not needed.
-      if (body !== undefined) {
-        headers['content-md5'] = createHash('md5').update(body).digest('base64')
-        headers['x-amz-content-sha256'] = 'UNSIGNED-PAYLOAD'
-      }
-      return next(call)
-    },
-    { step: 'build' }
-  )
+  client.middlewareStack.add(...editing(removeTelemetry))
   return client
 }
 
