@@ -10,6 +10,7 @@ interface Release extends Record<Role, { replicas: number; storage: { size: stri
   clusterId: string
   updateStrategy: string
   hasTls: boolean
+  hasIpv6: boolean
   hasExternal: boolean
   allowDowntime: boolean
   backupsKept: number

@@ -1,7 +1,10 @@
+# For a parent chart that lists this one with `condition: weir.enabled`.
+enabled: true
+
 image:
   # Required. Build deploy/Dockerfile, and push the image to a registry that the cluster can reach.
   repository: ''
-  # Default: the chart's appVersion.
+  # Default: the chart's appVersion, with _ in place of a +.
   tag: ''
   pullPolicy: IfNotPresent
   pullSecrets: []
@@ -10,6 +13,8 @@ image:
 clusterId: ''
 # The DNS suffix of the Kubernetes cluster.
 clusterDomain: cluster.local
+# Listens on IPv6 as well as IPv4. Required if the first address of a pod is an IPv6 address.
+ipv6: false
 
 # Settings for all nodes, such as `log.level: debug`. A value may refer to the node's id as $(WEIR_NODE_ID).
 # Each role receives the settings that it has, and unknown ones are rejected.
@@ -26,6 +31,11 @@ tls:
   nodeSecrets: false
   # Has cert-manager issue the Secret of each pod, for example from { name: weir-ca, kind: Issuer }.
   issuerRef: {}
+  # An existing ConfigMap with the CAs that all pods trust, in place of the CA in their Secrets. It must have both the
+  # old and the new CA while certificates are renewed from a new one.
+  caBundle:
+    configMap: ''
+    key: ca.crt
   # The users who need no ACLs. An empty value disables authorization.
   superUsers: User:admin
 
@@ -107,7 +117,7 @@ external:
 
 # Access for generated gRPC clients outside Kubernetes, through one Service for all brokers.
 externalGrpc:
-  # The name or IPv4 address that clients connect to, for the brokers' certificates. An empty value disables the Service.
+  # The name or IP address that clients connect to, for the brokers' certificates. An empty value disables the Service.
   host: ''
   # 0 selects 7201. With NodePort, this is the node port, and must be set.
   port: 0

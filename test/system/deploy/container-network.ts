@@ -12,9 +12,14 @@ import { requirePrograms, run } from './programs.ts'
 
 /** The directory that is mounted as /opt/weir. Set IMAGE_DIR to test the output of the Dockerfile's build stage. */
 const PACKAGE_DIR = process.env['IMAGE_DIR'] ?? repoRoot
-const SUBNET = '10.99.0'
-/** The address at which containers reach a program that runs in the bridge's namespace. */
-export const BRIDGE_IP = `${SUBNET}.254`
+/** `suffix` follows an address in `ip address add`. */
+const IPV4 = { prefix: '10.99.0.', suffix: '/24' }
+const IPV6 = { prefix: 'fd99::', suffix: '/64 nodad' }
+
+/** Returns the form of an IP address that precedes a port. */
+export function hostOfIp(ip: string): string {
+  return ip.includes(':') ? `[${ip}]` : ip
+}
 
 export interface ContainerSpec {
   /** The names that resolve to the container's current IP address. */
@@ -138,21 +143,28 @@ export class Container {
 }
 
 export class ContainerNetwork {
+  /** The address at which containers reach a program that runs in the bridge's namespace. */
+  readonly bridgeIp: string
+  readonly #subnet: typeof IPV4
   readonly #dir = makeTempDir('containers')
   readonly #bridge: ChildProcess
   readonly #containers: Container[] = []
   readonly #hosts = new Map([['localhost', '127.0.0.1']])
   #addresses = 0
 
-  private constructor(bridge: ChildProcess) {
+  private constructor(bridge: ChildProcess, subnet: typeof IPV4) {
+    this.bridgeIp = `${subnet.prefix}254`
+    this.#subnet = subnet
     this.#bridge = bridge
     mkdirSync(join(this.#dir.path, 'root'))
   }
 
-  static async create(): Promise<ContainerNetwork> {
-    const bridge = await createNamespace()
-    await configure(bridge, 'link add name bridge0 up type bridge', `address add ${BRIDGE_IP}/24 dev bridge0`)
-    return new ContainerNetwork(bridge)
+  /** With `isIpv6`, only the loopback interfaces have an IPv4 address. */
+  static async create({ isIpv6 = false } = {}): Promise<ContainerNetwork> {
+    const network = new ContainerNetwork(await createNamespace(), isIpv6 ? IPV6 : IPV4)
+    const address = `address add dev bridge0 ${network.bridgeIp}${network.#subnet.suffix}`
+    await configure(network.#bridge, 'link add name bridge0 up type bridge', address)
+    return network
   }
 
   /** The arguments of `nsenter` that run a program in the bridge's namespace, until this process exits. */
@@ -169,16 +181,17 @@ export class ContainerNetwork {
     return path
   }
 
-  /** Starts a container at an IP address that no container has had before. */
-  async start(spec: ContainerSpec): Promise<Container> {
+  /** Starts a container at an IP address that no container has had before. `specAt` may depend on that address. */
+  async start(specAt: ContainerSpec | ((ip: string) => ContainerSpec)): Promise<Container> {
     const number = ++this.#addresses
-    const ip = `${SUBNET}.${number}`
+    const ip = `${this.#subnet.prefix}${number}`
+    const spec = typeof specAt === 'function' ? specAt(ip) : specAt
     const namespace = await createNamespace()
     await configure(
       this.#bridge,
       `link add name port${number} up master bridge0 type veth peer name eth0 netns ${namespace.pid}`
     )
-    await configure(namespace, `address add ${ip}/24 dev eth0`, 'link set eth0 up')
+    await configure(namespace, `address add dev eth0 ${ip}${this.#subnet.suffix}`, 'link set eth0 up')
     for (const host of spec.hosts) this.#hosts.set(host, ip)
     // The file is overwritten in place, because the running containers have mounted it. It never gets shorter.
     const hosts = join(this.#dir.path, 'hosts')

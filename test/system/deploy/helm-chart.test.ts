@@ -1,7 +1,7 @@
 // Tests what the Helm chart renders and which values it rejects. helm-pods.test.ts runs the rendered pods.
 
 import { expect } from 'chai'
-import { cpSync, writeFileSync } from 'node:fs'
+import { cpSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseDocument } from 'yaml'
 
@@ -179,7 +179,10 @@ describe('the Helm chart', () => {
     const [without, exposed] = [await render(...FEATURES), await render(...FEATURES, GRPC)]
     expect(without.filter(isGrpc)).to.deep.equal([])
     const { spec } = exposed.find(isGrpc)!
-    expect(spec).to.deep.include({ type: 'LoadBalancer', ports: [{ name: 'grpc', port: 7201, targetPort: 'grpc' }] })
+    expect(spec).to.deep.include({
+      type: 'LoadBalancer',
+      ports: [{ name: 'grpc', port: 7201, targetPort: 'grpc', appProtocol: 'tcp' }]
+    })
     expect(spec).to.not.have.property('publishNotReadyAddresses')
     const sets = ofKind(exposed, 'StatefulSet')
     expect(sets.map((set) => selects(spec.selector, set.spec.template))).to.deep.equal([false, true])
@@ -194,6 +197,72 @@ describe('the Helm chart', () => {
       expect(certificates).to.have.length(6)
       expect(JSON.stringify(certificates.slice(0, 3))).to.not.include(host)
       for (const { spec } of certificates.slice(3)) expect(spec).to.nested.include({ [field]: host })
+    }
+  })
+
+  it('listens on IPv6 on request, and accepts IPv6 addresses as external hosts', async () => {
+    const hosts = 'external.host=2001:db8::$(WEIR_NODE_ID),externalGrpc.host=2001:db8::ff'
+    const resources = await render(...FEATURES, 'ipv6=true,schemaRegistry.enabled=true', hosts)
+    expect(JSON.stringify(resources)).to.not.include('0.0.0.0')
+    expect(podsOf(resources, String).at(-1)!.env['WEIR_KAFKA_ADVERTISED']).to.include('EXTERNAL://[2001:db8::3]:9094')
+    expect(ofKind(resources, 'Certificate').at(-1)!.spec).to.deep.include({
+      ipAddresses: ['2001:db8::3', '2001:db8::ff']
+    })
+  })
+
+  it('keeps the names of its ports, and marks those with TLS as opaque for a mesh', async () => {
+    const portsOf = async (...values: string[]) => {
+      const ports = ofKind(await render('schemaRegistry.enabled=true', ...values), 'Service').flatMap(
+        ({ spec }) => spec.ports
+      )
+      return [...new Set(ports.map(({ appProtocol = 'detected', name }) => `${name} ${appProtocol}`))]
+    }
+    expect(await portsOf(...FEATURES, GRPC)).to.have.members(['grpc tcp', 'kafka tcp', 'schema-registry tcp'])
+    expect(await portsOf()).to.have.members(['grpc detected', 'kafka detected', 'schema-registry detected'])
+  })
+
+  it('makes every node and tool trust the CA bundle, with either kind of Secret', async () => {
+    for (const values of [FEATURES, TLS]) {
+      const resources = await render(...values, 'tls.caBundle.configMap=trusted')
+      expect(JSON.stringify(resources)).to.not.match(/weir\/tls\/[^"]*ca\./)
+      for (const { env, volumes } of podsOf(resources, String)) {
+        expect(env['WEIR_TLS_CA_FILE']).to.equal('/etc/weir/ca-bundle/ca.crt')
+        expect(volumes).to.include('trusted:/etc/weir/ca-bundle:ro')
+      }
+    }
+  })
+
+  it('derives valid labels and image tags from any version, as a subchart with a condition', async () => {
+    const dir = makeTempDir('chart')
+    try {
+      const dependencies = [{ name: 'weir', version: '*', condition: 'weir.enabled' }]
+      writeFileSync(
+        join(dir.path, 'Chart.yaml'),
+        JSON.stringify({ apiVersion: 'v2', name: 'shop', version: '1.0.0', dependencies })
+      )
+      const renderWith = (isEnabled: boolean) =>
+        renderChart(dir.path, [`weir.enabled=${isEnabled},weir.image.repository=weir`])
+      for (const version of ['0.5.0+sha', `0.5.0+${'a'.repeat(51)}.${'b'.repeat(4)}.c`]) {
+        rmSync(join(dir.path, 'charts'), { recursive: true, force: true })
+        await run('helm', [
+          'package',
+          CHART,
+          '--version',
+          version,
+          '--app-version',
+          version,
+          '-d',
+          join(dir.path, 'charts')
+        ])
+        const resources = await renderWith(true)
+        for (const label of resources.flatMap(({ metadata }) => Object.values(metadata.labels))) {
+          expect(label).to.match(/^[a-z\d]([\w.-]{0,61}[a-z\d])?$/i)
+        }
+        expect(JSON.stringify(resources)).to.include(`"image":"weir:${version.replace('+', '_')}"`)
+      }
+      expect(await renderWith(false)).to.deep.equal([])
+    } finally {
+      dir.remove()
     }
   })
 
@@ -240,6 +309,8 @@ describe('the Helm chart', () => {
     ['broker.replica=4', /replica/],
     ['tls.enabled=true', /brokerSecret/],
     ['tls.issuerRef.name=ca', /no effect without tls\.enabled/],
+    ['tls.caBundle.configMap=ca', /no effect without tls\.enabled/],
+    ['enabled=false', /condition: weir\.enabled/],
     [EXTERNAL, /set tls\.enabled or external\.allowPlaintext/],
     [GRPC, /set tls\.enabled or externalGrpc\.allowPlaintext/],
     [`${GRPC},externalGrpc.allowPlaintext=true,externalGrpc.type=NodePort`, /to a node port/],

@@ -34,10 +34,11 @@ interface Relabeling {
 /** The fields that the tests read, of all kinds of resources. */
 export interface Resource {
   readonly kind: string
-  readonly metadata: { readonly name: string }
+  readonly metadata: { readonly name: string; readonly labels: Labels }
   readonly data: Labels
   readonly spec: {
     readonly replicas: number
+    readonly ports: readonly { readonly name: string; readonly appProtocol?: string }[]
     readonly serviceName: string
     readonly podManagementPolicy: string
     readonly ordinals: { readonly start: number }
@@ -113,10 +114,11 @@ export function selects(selector: Labels, pod: Resource['spec']['template']): bo
 }
 
 /** Resolves the downward API, and replaces each $(NAME) with the value of a variable that is defined before it. */
-export function environmentOf({ env }: PodContainer, ordinal = '', nodeName = ''): Record<string, string> {
+export function environmentOf({ env }: PodContainer, ordinal = '', nodeName = '', ip = ''): Record<string, string> {
   const fields = new Map([
     ["metadata.labels['apps.kubernetes.io/pod-index']", ordinal],
-    ['spec.nodeName', nodeName]
+    ['spec.nodeName', nodeName],
+    ['status.podIP', ip]
   ])
   const resolved: Record<string, string> = {}
   for (const { name, value, valueFrom } of env) {

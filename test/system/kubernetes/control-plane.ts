@@ -11,7 +11,7 @@ import { text } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
 
 import { makeTempDir, repoPath } from '../../support/paths.ts'
-import { BRIDGE_IP, type ContainerNetwork } from '../deploy/container-network.ts'
+import { hostOfIp, type ContainerNetwork } from '../deploy/container-network.ts'
 import { NAMESPACE } from '../deploy/helm-chart.ts'
 import { pathOf, run } from '../deploy/programs.ts'
 
@@ -38,9 +38,11 @@ export class ControlPlane {
   readonly #dir = makeTempDir('k8s')
   readonly #processes = new Map<ChildProcess, Promise<unknown>>()
   readonly #prefix: readonly string[]
+  readonly #ip: string
 
   constructor(network: ContainerNetwork) {
     const { path } = this.#dir
+    this.#ip = network.bridgeIp
     this.#prefix = [
       ...[...network.onBridge, 'env', '-i', '-C', path, `PATH=${path}/bin:${process.env['PATH']}`],
       ...[`HOME=${path}`, `TMPDIR=${path}`, `KUBECONFIG=${path}/kubeconfig`]
@@ -53,14 +55,16 @@ export class ControlPlane {
 
   async start(): Promise<void> {
     this.#writeFiles()
+    const ip = this.#ip
+    const services = ip.includes(':') ? 'fd98::/112' : '10.98.0.0/24'
     await this.shell(`openssl genrsa -out accounts.key 2048
-      openssl req -x509 -newkey rsa:2048 -nodes -keyout api.key -out api.crt -subj /CN=api -addext subjectAltName=IP:${BRIDGE_IP}`)
+      openssl req -x509 -newkey rsa:2048 -nodes -keyout api.key -out api.crt -subj /CN=api -addext subjectAltName=IP:${ip}`)
     this.#spawn(`etcd --data-dir=etcd --listen-client-urls=${ETCD} --advertise-client-urls=${ETCD}
       --listen-peer-urls=${ETCD_PEER} --initial-advertise-peer-urls=${ETCD_PEER} --initial-cluster=default=${ETCD_PEER}`)
-    this.#spawn(`kube-apiserver --etcd-servers=${ETCD} --bind-address=${BRIDGE_IP} --advertise-address=${BRIDGE_IP}
+    this.#spawn(`kube-apiserver --etcd-servers=${ETCD} --bind-address=${ip} --advertise-address=${ip}
       --secure-port=${API_PORT} --cert-dir=${this.path('certs')} --tls-cert-file=api.crt --tls-private-key-file=api.key
-      --token-auth-file=tokens.csv --authorization-mode=RBAC --service-cluster-ip-range=10.98.0.0/24
-      --service-account-issuer=https://${BRIDGE_IP} --service-account-key-file=accounts.key
+      --token-auth-file=tokens.csv --authorization-mode=RBAC --service-cluster-ip-range=${services}
+      --service-account-issuer=https://${hostOfIp(ip)} --service-account-key-file=accounts.key
       --service-account-signing-key-file=accounts.key`)
     // This process is outside the namespace, so it reaches the API through a socket file.
     this.#spawn('kubectl proxy --unix-socket=api.sock')
@@ -75,7 +79,10 @@ export class ControlPlane {
   #writeFiles(): void {
     const token = randomUUID()
     writeFileSync(this.path('tokens.csv'), `${token},admin,admin,system:masters\n`)
-    const cluster = { server: `https://${BRIDGE_IP}:${API_PORT}`, 'certificate-authority': this.path('api.crt') }
+    const cluster = {
+      server: `https://${hostOfIp(this.#ip)}:${API_PORT}`,
+      'certificate-authority': this.path('api.crt')
+    }
     const kubeconfig = {
       clusters: [{ name: 'test', cluster }],
       users: [{ name: 'test', user: { token } }],

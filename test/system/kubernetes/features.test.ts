@@ -3,25 +3,13 @@
 import { expect } from 'chai'
 import { readdirSync, readFileSync } from 'node:fs'
 
-import { ofKind, render } from '../deploy/helm-chart.ts'
 import { CORE } from './control-plane.ts'
+import { CREATE_CA, issueCommands, LEAF } from './issuer.ts'
 import { guide, Release, SHORT_WAITS } from './release.ts'
 
 const VALUES =
   `${SHORT_WAITS},image.repository=weir,tls.enabled=true,tls.nodeSecrets=true,backup.keep=2,` +
   'broker.rackLabel=topology.kubernetes.io/zone,external.host=weir-broker-$(WEIR_NODE_ID).external.test'
-const ISSUE = 'openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes'
-const LEAF = `${ISSUE} -CA ca.crt -CAkey ca.key -keyout tls.key -out tls.crt -addext basicConstraints=CA:false`
-
-type Certificate = Record<'secretName' | 'commonName', string> & Record<'dnsNames' | 'uris' | 'usages', string[]>
-
-/** Returns the commands that create the Secret that a Certificate requests. */
-function issue({ secretName, commonName, dnsNames, uris, usages }: Certificate): string {
-  const names = [...dnsNames.map((name) => `DNS:${name}`), ...uris.map((uri) => `URI:${uri}`)]
-  const extended = usages.filter((usage) => usage.endsWith(' auth')).map((usage) => usage.replace(' a', 'A'))
-  return `${LEAF} -subj /CN=${commonName} -addext subjectAltName=${names.join(',')} -addext extendedKeyUsage=${extended.join(',')}
-    kubectl create secret generic ${secretName} --type kubernetes.io/tls --from-file ca.crt,tls.crt,tls.key`
-}
 
 describe('a release with the optional features', function () {
   const release = new Release(this)
@@ -29,10 +17,7 @@ describe('a release with the optional features', function () {
 
   it('starts with a Secret for each node, and takes racks from zones', async () => {
     await release.createNamespace()
-    await shell(`${ISSUE} -keyout ca.key -out ca.crt -subj /CN=ca`)
-    for (const { spec } of ofKind(await render(VALUES, 'tls.issuerRef.name=ca'), 'Certificate')) {
-      await shell(issue(spec as unknown as Certificate))
-    }
+    await shell([CREATE_CA, ...(await issueCommands(VALUES)).values()].join('\n'))
     await shell(`helm install weir deploy/helm/weir --set '${VALUES}'`)
     await release.settle()
     await release.exchange()

@@ -3,7 +3,7 @@
 import { rmSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 
-import { BRIDGE_IP, IMAGE, type Container, type ContainerNetwork } from '../deploy/container-network.ts'
+import { hostOfIp, IMAGE, type Container, type ContainerNetwork } from '../deploy/container-network.ts'
 import { environmentOf, NAMESPACE, type PodContainer } from '../deploy/helm-chart.ts'
 import { run } from '../deploy/programs.ts'
 import { API_PORT, CORE, type ControlPlane } from './control-plane.ts'
@@ -109,22 +109,30 @@ export class PodRunner {
     await this.#plane.api('POST', `${CORE}/pods/${name}/binding`, { metadata: { name, uid }, target })
   }
 
+  /** Brings the Secrets and ConfigMaps of all pods up to date, as the kubelet does about once a minute. */
+  async refreshVolumes(): Promise<void> {
+    for (const { metadata, spec } of await this.#plane.list<ApiPod>(`${CORE}/pods`)) {
+      const owner = { uid: metadata.uid, account: spec.serviceAccountName }
+      for (const volume of spec.volumes) await provideVolume(this.#plane, this.#network, owner, volume)
+    }
+  }
+
   async #start({ metadata: { name, labels }, spec }: ApiPod, state: PodState): Promise<void> {
     const start = (container: ApiContainer, hosts: readonly string[]) =>
-      this.#network.start({
+      this.#network.start((ip) => ({
         hosts,
         command: container.command ?? [...IMAGE.entrypoint, ...container.args],
         env: {
-          KUBERNETES_SERVICE_HOST: BRIDGE_IP,
+          KUBERNETES_SERVICE_HOST: this.#network.bridgeIp,
           KUBERNETES_SERVICE_PORT: String(API_PORT),
-          ...environmentOf(container, labels[INDEX], spec.nodeName)
+          ...environmentOf(container, labels[INDEX], spec.nodeName, ip)
         },
         user: `${spec.securityContext.runAsUser}:${spec.securityContext.runAsGroup}`,
         volumes: container.volumeMounts.map(
           (mount) => `${state.volumes.get(mount.name)}:${mount.mountPath}:${mount.readOnly === true ? 'ro' : 'rw'}`
         ),
         packageDir: this.images.get(container.image)
-      })
+      }))
     state.nextMs = Date.now() + RESTART_MS
     for (const init of spec.initContainers ?? []) {
       const container = await start(init, [])
@@ -144,8 +152,8 @@ export class PodRunner {
     const [container] = spec.containers
     if (!Object.hasOwn(container, kind)) return true
     const { path, port, scheme } = container[kind].httpGet
-    const url = `${scheme}://${ip}:${container.ports.find(({ name }) => name === port)!.containerPort}${path}`
-    return run('nsenter', [...this.#network.onBridge, 'curl', '-qfsk', '--noproxy', '*', '-m', '10', url]).then(
+    const url = `${scheme}://${hostOfIp(ip)}:${container.ports.find(({ name }) => name === port)!.containerPort}${path}`
+    return run('nsenter', [...this.#network.onBridge, 'curl', '-qfskg', '--noproxy', '*', '-m', '10', url]).then(
       () => true,
       () => false
     )

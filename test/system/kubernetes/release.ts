@@ -17,9 +17,10 @@ interface StatefulSet {
   readonly status: unknown
 }
 
-/** Returns the commands of a section of the guide. */
-export function guide(heading: string): string {
-  return blocksUnder('docs/kubernetes.md', heading, 'sh').join('\n')
+/** Returns the commands of a section of the guide, or those of one of its blocks. */
+export function guide(heading: string, block?: number): string {
+  const blocks = blocksUnder('docs/kubernetes.md', heading, 'sh')
+  return block === undefined ? blocks.join('\n') : blocks[block]!
 }
 
 export class Release {
@@ -27,7 +28,7 @@ export class Release {
   pods!: PodRunner
   readonly #written: string[] = []
 
-  constructor(suite: Mocha.Suite) {
+  constructor(suite: Mocha.Suite, { isIpv6 = false } = {}) {
     const opened: { close(): Promise<void> }[] = []
     suite.timeout(3 * WAIT_MS)
     before(function () {
@@ -35,7 +36,7 @@ export class Release {
       requireNamespaces(this)
     })
     before(async () => {
-      const network = await ContainerNetwork.create()
+      const network = await ContainerNetwork.create({ isIpv6 })
       this.plane = new ControlPlane(network)
       opened.push(this.plane, network)
       await this.plane.start()

@@ -69,6 +69,13 @@ function* checkListeners({ set }) {
   }
 }
 
+function* checkIpFamily() {
+  const { POD_IP = '' } = process.env
+  if (POD_IP.includes(':') && !release.hasIpv6) {
+    yield `pods have IPv6 addresses such as ${POD_IP}, but the nodes would listen only on IPv4: set ipv6 to true`
+  }
+}
+
 /** @param {string} quantity */
 function bytesOf(quantity) {
   const [, number, prefix = '', binary] = /^([\d.]+)([mkKMGTPE]?)(i?)$/.exec(quantity) ?? []
@@ -101,6 +108,7 @@ const faults = [
   ...checkQuorum(controllers),
   ...checkRemovedBrokers(brokers),
   ...checkListeners(brokers),
+  ...checkIpFamily(),
   ...checkStorage(controllers),
   ...checkStorage(brokers)
 ]

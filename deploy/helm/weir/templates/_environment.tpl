@@ -9,27 +9,30 @@
 {{- end -}}
 {{- $host := include "weir.host" (dict "root" .root "role" .role "id" "$(WEIR_NODE_ID)") -}}
 {{- $port := include "weir.grpcPort" . -}}
+{{- /* [::] also accepts IPv4, but cannot be bound if the kernel has no IPv6. */ -}}
+{{- $any := ternary "[::]" "0.0.0.0" ($values.ipv6 | default false) -}}
 
 {{/* The Services, probes and volumes depend on these settings, so `config` cannot override them. */}}
 {{- $fixed := dict
   "cluster.id" (include "weir.clusterId" .root)
   "controllers" (join "," $controllers)
-  "listen" (printf "0.0.0.0:%s" $port)
+  "listen" (printf "%s:%s" $any $port)
   "advertised" (printf "%s:%s" $host $port)
-  "http" "0.0.0.0:7301"
+  "http" (print $any ":7301")
   "data.dir" "/var/lib/weir/data" -}}
 {{- $settings := dict -}}
 {{- if eq .role "broker" -}}
-  {{- $_ := set $settings "kafka.listen" "0.0.0.0:9092" -}}
+  {{- $_ := set $settings "kafka.listen" (print $any ":9092") -}}
   {{- $_ := set $settings "kafka.advertised" (printf "%s:9092" $host) -}}
   {{- $_ := set $settings "min.insync.replicas" 2 -}}
   {{- range $key, $value := pick ($values.bucket | default dict) "url" "endpoint" "region" -}}
     {{- if $value }}{{ $_ := set $fixed (print "remote.storage." $key) $value }}{{ end -}}
   {{- end -}}
-  {{- if ($values.schemaRegistry).enabled }}{{ $_ := set $fixed "schema.registry.listen" "0.0.0.0:8081" }}{{ end -}}
+  {{- if ($values.schemaRegistry).enabled }}{{ $_ := set $fixed "schema.registry.listen" (print $any ":8081") }}{{ end -}}
   {{- with ($values.external).host -}}
-    {{- $_ := set $fixed "kafka.listen" "INTERNAL://0.0.0.0:9092,EXTERNAL://0.0.0.0:9094" -}}
-    {{- $_ := set $fixed "kafka.advertised" (printf "INTERNAL://%s:9092,EXTERNAL://%s:%v" $host . ($values.external.port | default 9094)) -}}
+    {{- $_ := set $fixed "kafka.listen" (printf "INTERNAL://%s:9092,EXTERNAL://%s:9094" $any $any) -}}
+    {{- $external := ternary (printf "[%s]" .) . (contains ":" .) -}}
+    {{- $_ := set $fixed "kafka.advertised" (printf "INTERNAL://%s:9092,EXTERNAL://%s:%v" $host $external ($values.external.port | default 9094)) -}}
   {{- end -}}
 {{- end -}}
 {{- if $values.tls.enabled -}}

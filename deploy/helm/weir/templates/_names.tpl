@@ -27,15 +27,28 @@ app.kubernetes.io/component: {{ . }}
 {{- end }}
 {{- end -}}
 
+{{/* A label has at most 63 characters, ends with a letter or digit, and cannot have the + of a version such as 0.5.0+sha. */}}
+{{- define "weir.labelValue" -}}
+{{ replace "+" "_" . | trunc 63 | trimAll "-_." | quote }}
+{{- end -}}
+
 {{- define "weir.labels" -}}
 {{ include "weir.selector" . }}
-app.kubernetes.io/version: {{ .root.Chart.AppVersion | quote }}
+app.kubernetes.io/version: {{ include "weir.labelValue" .root.Chart.AppVersion }}
 app.kubernetes.io/managed-by: {{ .root.Release.Service }}
-helm.sh/chart: {{ .root.Chart.Name }}-{{ .root.Chart.Version }}
+helm.sh/chart: {{ include "weir.labelValue" (printf "%s-%s" .root.Chart.Name .root.Chart.Version) }}
 {{- end -}}
 
 {{- define "weir.grpcPort" -}}
 {{ ternary 7201 7101 (eq .role "broker") }}
+{{- end -}}
+
+{{/*
+Ends a port of a Service. A mesh takes the name `grpc` to mean plaintext HTTP/2, and then rejects a TLS handshake.
+appProtocol takes precedence over the name, to which other resources may refer.
+*/}}
+{{- define "weir.appProtocol" -}}
+{{ if .Values.tls.enabled }}, appProtocol: tcp{{ end }}
 {{- end -}}
 
 {{- define "weir.metadata" -}}

@@ -16,7 +16,7 @@ imagePullSecrets:
 {{- end -}}
 
 {{- define "weir.containerDefaults" -}}
-image: {{ printf "%s:%s" (required "set image.repository to the image that you built from deploy/Dockerfile" .Values.image.repository) (.Values.image.tag | default .Chart.AppVersion) | quote }}
+image: {{ printf "%s:%s" (required "set image.repository to the image that you built from deploy/Dockerfile" .Values.image.repository) (.Values.image.tag | default (replace "+" "_" .Chart.AppVersion)) | quote }}
 imagePullPolicy: {{ .Values.image.pullPolicy }}
 securityContext:
   allowPrivilegeEscalation: false

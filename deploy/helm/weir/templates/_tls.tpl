@@ -7,15 +7,24 @@
 {{/* The paths of a node's files, as JSON. Takes root, role and id. */}}
 {{- define "weir.tlsFiles" -}}
 {{- $node := printf "/etc/weir/tls/%s-%v" .role .id -}}
+{{- $files := dict "ca" "/etc/weir/tls/ca.pem" "cert" (print $node ".pem") -}}
 {{- if include "weir.hasNodeSecrets" .root -}}
-{{ dict "ca" (print $node "-ca.crt") "cert" (print $node "-tls.crt") "key" (print $node "-tls.key") | toJson }}
-{{- else -}}
-{{ dict "ca" "/etc/weir/tls/ca.pem" "cert" (print $node ".pem") | toJson }}
+{{- $files = dict "ca" (print $node "-ca.crt") "cert" (print $node "-tls.crt") "key" (print $node "-tls.key") -}}
 {{- end -}}
+{{- if (.root.Values.tls.caBundle).configMap }}{{ $_ := set $files "ca" "/etc/weir/ca-bundle/ca.crt" }}{{ end -}}
+{{ toJson $files }}
 {{- end -}}
 
-{{/* The volume with the files of a role's nodes, or with `.firstOnly` those of node 1. */}}
-{{- define "weir.tlsVolume" -}}
+{{- define "weir.tlsMounts" -}}
+- { name: tls, mountPath: /etc/weir/tls, readOnly: true }
+{{- if (.Values.tls.caBundle).configMap }}
+- { name: ca-bundle, mountPath: /etc/weir/ca-bundle, readOnly: true }
+{{- end }}
+{{- end -}}
+
+{{/* The volumes with the files of a role's nodes, or with `.firstOnly` those of node 1. */}}
+{{- define "weir.tlsVolumes" -}}
+{{- $bundle := .root.Values.tls.caBundle | default dict -}}
 - name: tls
   {{- if include "weir.hasNodeSecrets" .root }}
   {{- $count := int (get .root.Values .role).replicas }}
@@ -29,7 +38,7 @@
           name: {{ include "weir.roleName" $ }}-{{ add1 $index }}-tls
           optional: true
           items:
-            {{- range list "ca.crt" "tls.crt" "tls.key" }}
+            {{- range concat (empty $bundle.configMap | ternary (list "ca.crt") list) (list "tls.crt" "tls.key") }}
             - { key: {{ . }}, path: {{ $.role }}-{{ add1 $index }}-{{ . }} }
             {{- end }}
       {{- end }}
@@ -40,7 +49,14 @@
     {{- if .firstOnly }}
     # A hook can run before the Secret exists.
     optional: true
-    items: [{ key: ca.pem, path: ca.pem }, { key: {{ .role }}-1.pem, path: {{ .role }}-1.pem }]
+    items: [{{ if not $bundle.configMap }}{ key: ca.pem, path: ca.pem }, {{ end }}{ key: {{ .role }}-1.pem, path: {{ .role }}-1.pem }]
     {{- end }}
   {{- end }}
+{{- with $bundle.configMap }}
+- name: ca-bundle
+  configMap:
+    name: {{ quote . }}
+    optional: {{ $.firstOnly | default false }}
+    items: [{ key: {{ $bundle.key | default "ca.crt" | quote }}, path: ca.crt }]
+{{- end }}
 {{- end -}}

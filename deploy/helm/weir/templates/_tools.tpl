@@ -9,6 +9,7 @@
   "clusterId" (include "weir.clusterId" .)
   "updateStrategy" (include "weir.updateStrategy" .)
   "hasTls" .Values.tls.enabled
+  "hasIpv6" (.Values.ipv6 | default false)
   "hasExternal" (not (empty (.Values.external).host))
   "allowDowntime" (.Values.allowDowntime | default false)
   "backupsKept" ((.Values.backup).keep | default 48)
@@ -69,13 +70,15 @@ spec:
     - name: {{ .role }}
       {{- include "weir.containerDefaults" .root | nindent 6 }}
       command: {{ .command | default (printf "[node, /etc/weir/tool/%s.mjs]" .role) }}
-      env: [{ name: WEIR_CLIENT, value: /etc/weir/tool/client.json }]
+      env:
+        - { name: WEIR_CLIENT, value: /etc/weir/tool/client.json }
+        - { name: POD_IP, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
       terminationMessagePolicy: FallbackToLogsOnError
       resources: {{ $tools.resources | default (dict "requests" (dict "cpu" "10m" "memory" "128Mi")) | toJson }}
       volumeMounts:
         - { name: tool, mountPath: /etc/weir/tool, readOnly: true }
         {{- if .root.Values.tls.enabled }}
-        - { name: tls, mountPath: /etc/weir/tls, readOnly: true }
+        {{- include "weir.tlsMounts" .root | nindent 8 }}
         {{- end }}
         {{- if .claim }}
         - { name: backups, mountPath: /backups }
@@ -83,7 +86,7 @@ spec:
   volumes:
     - { name: tool, configMap: { name: {{ include "weir.roleName" . }} } }
     {{- if .root.Values.tls.enabled }}
-    {{- include "weir.tlsVolume" (dict "root" .root "role" "broker" "firstOnly" true) | nindent 4 }}
+    {{- include "weir.tlsVolumes" (dict "root" .root "role" "broker" "firstOnly" true) | nindent 4 }}
     {{- end }}
     {{- with .claim }}
     - { name: backups, persistentVolumeClaim: { claimName: {{ quote . }} } }

@@ -1,6 +1,9 @@
 {{- if and (include "weir.hasNodeSecrets" .) (not .Values.tls.enabled) }}
 {{- fail "tls.issuerRef and tls.nodeSecrets have no effect without tls.enabled" }}
 {{- end }}
+{{- if and (.Values.tls.caBundle).configMap (not .Values.tls.enabled) }}
+{{- fail "tls.caBundle has no effect without tls.enabled" }}
+{{- end }}
 {{- if .Values.tls.issuerRef }}
 {{- range $role := list "controller" "broker" }}
 {{- range until (int (get $.Values $role).replicas) }}
@@ -12,7 +15,7 @@
 {{- $hosts = append $hosts (printf "%s.%s.svc.%s" (include "weir.name" $) $.Release.Namespace $.Values.clusterDomain) }}
 {{- range list ($.Values.external).host ($.Values.externalGrpc).host | compact | uniq }}
 {{- $host := include "weir.withId" (dict "text" . "id" $of.id) }}
-{{- if regexMatch "^[0-9.]+$" $host }}{{ $addresses = append $addresses $host }}{{ else }}{{ $hosts = append $hosts $host }}{{ end }}
+{{- if regexMatch "^[0-9.]+$|:" $host }}{{ $addresses = append $addresses $host }}{{ else }}{{ $hosts = append $hosts $host }}{{ end }}
 {{- end }}
 {{- end }}
 ---

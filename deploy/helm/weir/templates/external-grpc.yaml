@@ -26,5 +26,5 @@ spec:
   {{- end }}
   selector: {{- include "weir.selector" $of | nindent 4 }}
   ports:
-    - { name: grpc, port: {{ $port }}, targetPort: grpc{{ if eq $type "NodePort" }}, nodePort: {{ $port }}{{ end }} }
+    - { name: grpc, port: {{ $port }}, targetPort: grpc{{ if eq $type "NodePort" }}, nodePort: {{ $port }}{{ end }}{{ include "weir.appProtocol" $ }} }
 {{- end }}

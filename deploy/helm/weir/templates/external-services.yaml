@@ -38,6 +38,6 @@ spec:
     {{- include "weir.selector" $of | nindent 4 }}
     statefulset.kubernetes.io/pod-name: {{ include "weir.roleName" $of }}-{{ $id }}
   ports:
-    - { name: kafka, port: {{ $port }}, targetPort: external{{ if eq $type "NodePort" }}, nodePort: {{ $port }}{{ end }} }
+    - { name: kafka, port: {{ $port }}, targetPort: external{{ if eq $type "NodePort" }}, nodePort: {{ $port }}{{ end }}{{ include "weir.appProtocol" $ }} }
 {{- end }}
 {{- end }}

@@ -14,9 +14,9 @@ spec:
   publishNotReadyAddresses: true
   selector: {{- include "weir.selector" $of | nindent 4 }}
   ports:
-    - { name: grpc, port: {{ include "weir.grpcPort" $of }} }
+    - { name: grpc, port: {{ include "weir.grpcPort" $of }}{{ include "weir.appProtocol" $ }} }
     {{- if eq $role "broker" }}
-    - { name: kafka, port: 9092 }
+    - { name: kafka, port: 9092{{ include "weir.appProtocol" $ }} }
     {{- end }}
 {{- end }}
 ---
@@ -31,8 +31,8 @@ metadata:
 spec:
   selector: {{- include "weir.selector" $of | nindent 4 }}
   ports:
-    - { name: grpc, port: 7201 }
-    - { name: kafka, port: 9092 }
+    - { name: grpc, port: 7201{{ include "weir.appProtocol" $ }} }
+    - { name: kafka, port: 9092{{ include "weir.appProtocol" $ }} }
     {{- if ($.Values.schemaRegistry).enabled }}
-    - { name: schema-registry, port: 8081, targetPort: schema-registry }
+    - { name: schema-registry, port: 8081, targetPort: schema-registry{{ include "weir.appProtocol" $ }} }
     {{- end }}

@@ -1,3 +1,6 @@
+{{- if eq (toString .Values.enabled) "false" }}
+{{- fail (printf "enabled is false, but only a parent chart can omit this one: add `condition: %s.enabled` to its dependency" .Chart.Name) }}
+{{- end }}
 {{- range $role := list "controller" "broker" }}
 {{- $of := dict "root" $ "role" $role }}
 {{- $name := include "weir.roleName" $of }}
@@ -141,7 +144,7 @@ spec:
           volumeMounts:
             - { name: data, mountPath: /var/lib/weir }
             {{- if $tls.enabled }}
-            - { name: tls, mountPath: /etc/weir/tls, readOnly: true }
+            {{- include "weir.tlsMounts" $ | nindent 12 }}
             - { name: client, mountPath: /etc/weir/client, readOnly: true }
             {{- end }}
             {{- if $node.rackLabel }}
@@ -151,7 +154,7 @@ spec:
       {{- if or $tls.enabled $node.rackLabel $node.extraVolumes }}
       volumes:
         {{- if $tls.enabled }}
-        {{- include "weir.tlsVolume" $of | nindent 8 }}
+        {{- include "weir.tlsVolumes" $of | nindent 8 }}
         - { name: client, configMap: { name: {{ $name }}-client } }
         {{- end }}
         {{- if $node.rackLabel }}
