@@ -23,6 +23,8 @@ import { PreferredLeaderRebalancer } from './balancing/preferred-leader-rebalanc
 
 export interface MaintenanceDependencies extends BoundaryDependencies {
   readonly clusterId: string
+  /** A random id for the case that this controller forms the cluster. */
+  readonly clusterUuid?: string
   readonly clock: Clock
   readonly logger: Logger
   readonly metrics: Metrics
@@ -157,7 +159,8 @@ export class Maintenance {
     }
     if (image.clusterId !== '') return
     const featureLevel = this.#deps.initialFeatureLevel()
-    this.#boundary.spawn(this.#submit({ kind: 'formCluster', clusterId: this.#deps.clusterId, featureLevel }))
+    const { clusterId, clusterUuid } = this.#deps
+    this.#boundary.spawn(this.#submit({ kind: 'formCluster', clusterId, clusterUuid, featureLevel }))
   }
 
   /** Called when this controller stops being active. */

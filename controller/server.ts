@@ -21,6 +21,7 @@ import { NetworkError, type Clock, type Handler, type Listener, type Ports } fro
 import type { RaftEnvelope, WatchRequest } from '../src/lib/rpc/messages.ts'
 import { forNodesOnly } from '../src/lib/rpc/node-callers.ts'
 import { methods } from '../src/lib/rpc/protos.ts'
+import { dialNode, nodeIdentity, nodeName } from '../src/lib/rpc/recipient.ts'
 import { ActiveController } from './active-controller.ts'
 import type { Balancer } from './balancing/balancer.ts'
 import type { LeaderRecovery } from './failover/leader-recovery.ts'
@@ -119,7 +120,8 @@ export async function startController(
   try {
     components = connect(new LiveConfig(CONTROLLER_KEYS, config, logger), { ...ports, logger }, store, options)
     options.observe?.(components)
-    listener = await ports.network.listen(config.listen, components.handlers)
+    const identity = () => nodeIdentity('controller', config, components.controller.image)
+    listener = await ports.network.listen(config.listen, components.handlers, undefined, identity)
   } catch (error) {
     await store.close()
     throw error
@@ -227,7 +229,16 @@ function connect(live: LiveConfig<typeof CONTROLLER_KEYS>, ports: Ports, store: 
     isNearlyFull: () => directory.isNearlyFull
   })
   const { access, authorizer, authenticator } = createSecurity(config, ports, () => controller.image)
-  const forwarder = new Forwarder({ controller, network, clock, timers, delays, access, isMember })
+  const forwarder = new Forwarder({
+    clusterId: config['cluster.id'],
+    controller,
+    network,
+    clock,
+    timers,
+    delays,
+    access,
+    isMember
+  })
   const services = {
     access,
     authorizer,
@@ -256,7 +267,15 @@ function connect(live: LiveConfig<typeof CONTROLLER_KEYS>, ports: Ports, store: 
     sessions: maintenance.sessions,
     transport,
     forwarder,
-    join: new QuorumJoin({ nodeId, network, logger, delays, driver, seeds: configured }),
+    join: new QuorumJoin({
+      nodeId,
+      clusterId: config['cluster.id'],
+      network,
+      logger,
+      delays,
+      driver,
+      seeds: configured
+    }),
     delays,
     brokerStreams,
     readiness,
@@ -289,6 +308,7 @@ function createMaintenance(
   const { clock, logger, timers } = ports
   return new Maintenance({
     clusterId: config['cluster.id'],
+    clusterUuid: ports.random.fork('cluster UUID').id(),
     clock,
     timers,
     logger,
@@ -454,7 +474,10 @@ function createStrandedBrokers(
   const boundary = new ErrorBoundary(ports, { task: 'controller takeover' })
   const takeOver = async (leaderId: number, onFailure: () => void) => {
     if (!controllers().some(({ id, voter }) => voter && id === config['node.id'])) return onFailure()
-    const peer = network.dial(transport.addressOf(leaderId))
+    const peer = dialNode(network, transport.addressOf(leaderId), {
+      clusterId: config['cluster.id'],
+      node: nodeName('controller', leaderId)
+    })
     try {
       await peer.call(methods.admin.transferLeadership, { to: config['node.id'] }, TAKEOVER_TIMEOUT_MS)
     } catch (error) {

@@ -49,7 +49,13 @@ const IN_PRODUCTION: readonly (readonly [what: string, pattern: RegExp, exemptFi
     /^src\/lib\/records\/crc32c\.ts$/
   ],
   // Offsets and timestamps are numbers. Only the values and timestamps in users' records need all 64 bits.
-  ['a bigint', /\b\d+n\b|\bBigInt\b|\bbigint\b/, /^src\/lib\/(schema\/|records\/timestamp\.ts$)/]
+  ['a bigint', /\b\d+n\b|\bBigInt\b|\bbigint\b/, /^src\/lib\/(schema\/|records\/timestamp\.ts$)/],
+  [
+    'a connection without a recipient (use dialNode)',
+    /\bnetwork\.dial\(/,
+    // These files address each call, wrap a network, or ask who is at an address.
+    /^src\/(?!client\/(worker|group))|\/(forwarder|newcomer-check|subscriptions)\.ts$/
+  ]
 ]
 
 /** The server files that may start a promise without an error handler. If such a promise rejects, the process exits. */
@@ -215,7 +221,8 @@ describe('tidy self-test', () => {
     ['markup from a string', '<p dangerouslySetInnerHTML={html} />'],
     ['a backoff without backoffMs', 'waitMs = Math.min(2 * waitMs, MAX_MS)'],
     ['a stored checksum without seal or isSealed', 'writeInt32(bytes, crc32c(body), 0)'],
-    ['a bigint', 'const x = 1n']
+    ['a bigint', 'const x = 1n'],
+    ['a connection without a recipient (use dialNode)', 'this.#deps.network.dial(address)']
   ]
   const patterns = [...EVERYWHERE, ...IN_PRODUCTION]
 

@@ -17,6 +17,7 @@ import {
   type Timers
 } from '../../src/lib/ports.ts'
 import type { BrokerIdentity } from './admin-calls.ts'
+import { dialBroker } from '../../src/lib/rpc/recipient.ts'
 
 /** The margin subtracted from the client's timeout, so that the response arrives before the client's deadline. */
 const MARGIN_MS = 50
@@ -157,7 +158,7 @@ export class BrokerCalls {
     const known = this.#peers.get(brokerId)
     if (known?.address === address) return known
     known?.close()
-    const peer = this.#deps.network.dial(address)
+    const peer = dialBroker(this.#deps.network, this.#deps.image(), brokerId)
     this.#peers.set(brokerId, peer)
     return peer
   }

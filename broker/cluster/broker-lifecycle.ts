@@ -4,7 +4,7 @@
 // States: starting (not registered) -> fenced (registered, catching up) <-> active -> draining -> stopped.
 
 import { deferred, sleep } from '../../src/lib/base/async.ts'
-import { ErrorCode, errorName, WeirError } from '../../src/lib/base/error-code.ts'
+import { ErrorCode, errorName, WeirError, type LeaderHint } from '../../src/lib/base/error-code.ts'
 import { LogThrottle } from '../../src/lib/base/log-throttle.ts'
 import { REGISTRATION_TOPIC_IDS_MAX } from '../../src/lib/base/size-limits.ts'
 import { OWN_RELEASE } from '../../src/lib/metadata/feature-level.ts'
@@ -284,7 +284,7 @@ export class BrokerLifecycle {
     this.#unansweredHeartbeats = 0
     this.#isConnecting = true
     this.#controllerClockMs = undefined
-    let hint: string | undefined
+    let hint: LeaderHint | undefined
     let worked = false
     return new Promise((resolve) => {
       stream.handle({
@@ -296,7 +296,7 @@ export class BrokerLifecycle {
           const code = message.status?.code ?? 0
           if (code === ErrorCode.STALE_BROKER_EPOCH) this.#brokerEpoch = -1
           if (code === ErrorCode.INCONSISTENT_CLUSTER_ID) this.#hooks.onRejected(message.status?.message ?? '')
-          if (code === ErrorCode.NOT_CONTROLLER) hint = message.status?.leader?.address || undefined
+          if (code === ErrorCode.NOT_CONTROLLER && message.status?.leader?.address) hint = message.status.leader
           worked = code === 0 && metadata.accept(message)
           if (worked) {
             if (isFirst || message.voters) link.learnVoters(peer, message.voters?.endpoints ?? [])

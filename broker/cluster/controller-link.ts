@@ -14,9 +14,11 @@ import {
   type Method,
   type Network,
   type Peer,
+  type Recipient,
   type Timers
 } from '../../src/lib/ports.ts'
 import type { NodeEndpoint } from '../../src/lib/rpc/messages.ts'
+import { dialNode, mismatchOf, nodeName } from '../../src/lib/rpc/recipient.ts'
 
 const RETRY_MS = 25
 const LOG_INTERVAL_MS = 30_000
@@ -29,6 +31,7 @@ const SEEDS_AFTER_ATTEMPTS = 40
 const SUGGESTED_MAX = 16
 
 export interface ControllerLinkDependencies {
+  readonly clusterId?: string
   readonly clock: Clock
   readonly timers: Timers
   readonly network: Network
@@ -50,7 +53,10 @@ export class ControllerLink {
   readonly #peers = new Map<string, Peer>()
   readonly #logThrottle = new LogThrottle<string>(LOG_INTERVAL_MS)
   #position = 0
-  #hinted: string | undefined
+  /** The controller that is believed to be active. It has an id if another controller has named it. */
+  #hinted: { readonly address: string; readonly id?: number } | undefined
+  /** The addresses at which another cluster has responded. Undefined once this broker's own cluster has responded. */
+  #foreign: Set<string> | undefined = new Set()
   /** The voters that the active controller has reported. Empty if the quorum's membership has never changed. */
   #learned: readonly NodeEndpoint[]
   /** The voters that the active controller or another broker has sent while this broker could not find the quorum. */
@@ -81,7 +87,7 @@ export class ControllerLink {
     if (this.#closed || voters.length + this.#learned.length + this.#suggested.length === 0) return
     this.#suggested = []
     this.#learned = voters
-    this.#hinted = active.address
+    this.#hinted = { address: active.address }
     this.#failedAttempts = 0
     for (const [address, peer] of this.#peers) {
       if (peer === active || this.voters.some((voter) => voter.address === address)) continue
@@ -100,16 +106,32 @@ export class ControllerLink {
   /** Returns the connection to the controller that should be tried next. */
   current(): Peer {
     const candidates = this.#candidates()
-    const address = this.#hinted ?? candidates[this.#position % candidates.length]!
-    return getOrCreate(this.#peers, address, () => this.#deps.network.dial(address))
+    const address = this.#hinted?.address ?? candidates[this.#position % candidates.length]!
+    return getOrCreate(this.#peers, address, () =>
+      dialNode(this.#deps.network, address, () => this.#recipient(address))
+    )
+  }
+
+  /**
+   * Only a hint determines the id. Any controller can redirect this broker, and a listed address may be that of a load
+   * balancer, or of a controller that has replaced the listed one.
+   */
+  #recipient(address: string): Recipient {
+    const id = this.#hinted?.address === address ? this.#hinted.id : undefined
+    return { clusterId: this.#deps.clusterId, node: id === undefined ? 'controller' : nodeName('controller', id) }
   }
 
   /**
    * Switches from a failed or inactive controller to the address in `hint`, or else to the next controller in the list.
    */
-  switchController(failed: Peer, hint?: string): void {
+  switchController(failed: Peer, hint?: NodeEndpoint): void {
     if (this.#closed || this.current() !== failed) return
-    if (hint !== undefined && hint !== '' && hint !== failed.address) {
+    // If the hint names the address that sent it, the connection may lead to the wrong node. A call with the id shows that.
+    if (
+      hint !== undefined &&
+      hint.address !== '' &&
+      (hint.address !== failed.address || hint.id !== this.#hinted?.id)
+    ) {
       this.#hinted = hint
       return
     }
@@ -164,10 +186,16 @@ export class ControllerLink {
       }
       const peer = this.current()
       try {
-        return await peer.call(method, attempt, leftMs, options.forwarded)
+        const response = await peer.call(method, attempt, leftMs, options.forwarded)
+        this.#foreign = undefined
+        return response
       } catch (error) {
         if (error instanceof WeirError && error.code === ErrorCode.NOT_CONTROLLER) {
-          this.switchController(peer, error.leader?.address)
+          this.switchController(peer, error.leader)
+        } else if (error instanceof NetworkError && mismatchOf(error) !== undefined) {
+          this.logUnreachable(peer, error)
+          this.switchController(peer)
+          if (mismatchOf(error)!.isOtherCluster) this.#noteOtherCluster(peer, error)
         } else if (options.skipsOtherClusters === true && this.#isSeedOfOtherCluster(peer, error)) {
           this.logUnreachable(peer, error)
           this.switchController(peer)
@@ -181,6 +209,17 @@ export class ControllerLink {
       }
       await sleep(this.#deps.timers, RETRY_MS)
     }
+  }
+
+  /** Throws if every voter belongs to another cluster and always has, which means that a setting is wrong. */
+  #noteOtherCluster(peer: Peer, error: NetworkError): void {
+    const foreign = this.#foreign?.add(peer.address)
+    if (foreign === undefined || !this.voters.every(({ address }) => foreign.has(address))) return
+    throw weirError(
+      'INCONSISTENT_CLUSTER_ID',
+      `cannot use the controller at ${peer.address}: ${mismatchOf(error)!.reason}`,
+      'check the `cluster.id` and `controllers` settings'
+    )
   }
 
   #isSeedOfOtherCluster(peer: Peer, error: unknown): error is WeirError {

@@ -29,6 +29,7 @@ import {
 } from '../../src/lib/ports.ts'
 import type { PingRequest, PingResponse } from '../../src/lib/rpc/messages.ts'
 import { methods } from '../../src/lib/rpc/protos.ts'
+import { dialBroker } from '../../src/lib/rpc/recipient.ts'
 import type { ControllerLink } from './controller-link.ts'
 import { PingRotation } from './ping-rotation.ts'
 
@@ -254,10 +255,10 @@ export class PeerMonitor {
     return hasNewSuspect || isNewlySuspected
   }
 
-  #peerOf({ address, epoch, id }: BrokerImage): MonitoredPeer {
+  #peerOf({ epoch, id }: BrokerImage): MonitoredPeer {
     return getOrCreate(this.#peers, id, () => ({
       brokerEpoch: epoch,
-      connection: this.#deps.network.dial(address),
+      connection: dialBroker(this.#deps.network, this.#deps.image(), id),
       pings: undefined,
       roundsWithoutResponse: 0,
       roundsWithoutPing: 0,

@@ -551,6 +551,7 @@ export class ReplicaManager {
       get backoffMs() {
         return config['replica.fetch.backoff.ms']
       },
+      clusterId: config['cluster.id'],
       address: () => this.#deps.image().brokers.get(leaderId)?.address,
       brokerEpoch: () => this.#deps.brokerEpoch(),
       onUnreachable: () => {

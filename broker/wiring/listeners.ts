@@ -9,6 +9,7 @@ import { unary, type Handler, type Listener, type Ports, type TlsMode } from '..
 import type { PingRequest, ReplicaRequest } from '../../src/lib/rpc/messages.ts'
 import { methods } from '../../src/lib/rpc/protos.ts'
 import { forNodesOnly } from '../../src/lib/rpc/node-callers.ts'
+import { nodeIdentity } from '../../src/lib/rpc/recipient.ts'
 import { adminService } from '../listener/grpc/admin-service.ts'
 import { dataService } from '../listener/grpc/data-service.ts'
 import { groupService } from '../listener/grpc/group-service.ts'
@@ -117,7 +118,8 @@ export async function openListeners(
         ...backends.remote.forBrokers
       ])
     ],
-    backends.memory
+    backends.memory,
+    () => nodeIdentity('broker', config, backends.membership.image())
   )
   try {
     const advertised = await advertisedAddresses(

@@ -51,7 +51,15 @@ export function createMembership(
   const image = () => metadata.image
   // This is the first subscriber, so that all others see the settings of the image that they apply.
   metadata.subscribe(() => Promise.resolve(live.update(image(), brokerId)))
-  const link = new ControllerLink({ clock, timers, network, logger, controllers: seeds, votersStore: votersFile })
+  const link = new ControllerLink({
+    clusterId: config['cluster.id'],
+    clock,
+    timers,
+    network,
+    logger,
+    controllers: seeds,
+    votersStore: votersFile
+  })
   const lifecycle = new BrokerLifecycle({ clock, timers, logger, link, metadata, heartbeatMs })
   const brokerEpoch = () => lifecycle.brokerEpoch
   // `readiness` and the peer monitor depend on each other, because brokers tell their peers whether they can reach a

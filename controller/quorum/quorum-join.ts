@@ -7,6 +7,7 @@ import { backoffMs } from '../../src/lib/base/retry.ts'
 import { NetworkError, type Logger, type Network, type Peer } from '../../src/lib/ports.ts'
 import type { NodeEndpoint } from '../../src/lib/rpc/messages.ts'
 import { methods } from '../../src/lib/rpc/protos.ts'
+import { dialNode } from '../../src/lib/rpc/recipient.ts'
 import type { CancellableDelays } from '../service/cancellable-delays.ts'
 
 const REQUEST_TIMEOUT_MS = 5_000
@@ -15,6 +16,7 @@ const RETRY_BACKOFF = { firstMs: 100, maxMs: 10_000 }
 
 export interface QuorumJoinDependencies {
   readonly nodeId: number
+  readonly clusterId: string
   readonly network: Network
   readonly logger: Logger
   readonly delays: CancellableDelays
@@ -56,8 +58,8 @@ export class QuorumJoin {
   }
 
   async #ask(seed: NodeEndpoint, address: string): Promise<boolean> {
-    const { logger, network, nodeId: id } = this.#deps
-    const peer = (this.#peer = network.dial(seed.address))
+    const { clusterId, logger, network, nodeId: id } = this.#deps
+    const peer = (this.#peer = dialNode(network, seed.address, { clusterId }))
     try {
       const request = { id, address, learnerOnly: true }
       const { voter } = await peer.call(methods.admin.addController, request, REQUEST_TIMEOUT_MS)

@@ -8,6 +8,7 @@ import { OWN_RELEASE } from '../../src/lib/metadata/feature-level.ts'
 import type { Clock, Logger, MessageStream, Network, Peer } from '../../src/lib/ports.ts'
 import type { RaftEnvelope, RaftHello, RaftMessage, RaftReceipt } from '../../src/lib/rpc/messages.ts'
 import { methods } from '../../src/lib/rpc/protos.ts'
+import { dialNode, nodeName } from '../../src/lib/rpc/recipient.ts'
 import { reportedRelease } from '../node-releases.ts'
 import { decodeMessage, encodeMessage, SnapshotAssembly } from './raft-codec.ts'
 import { checkHello, createHello, type HandshakeDependencies } from './raft-handshake.ts'
@@ -198,7 +199,7 @@ export class RaftTransport {
     if (address === '' || this.#deps.clock.monotonicMs() < link.retryAtMs) return undefined
     if (link.peer?.address !== address) {
       link.peer?.close()
-      link.peer = this.#deps.network.dial(address)
+      link.peer = this.#dial(link.to, address)
     }
     const stream = link.peer.open(methods.raft.exchange)
     link.stream = stream
@@ -233,6 +234,11 @@ export class RaftTransport {
     const hello = createHello(this.#deps, link.to, this.#ownAddress)
     stream.send({ hello, messages: [], nearlyFull: this.#deps.isNearlyFull() })
     return stream
+  }
+
+  #dial(id: number, address: string): Peer {
+    const { clusterId, network } = this.#deps
+    return dialNode(network, address, { clusterId, node: nodeName('controller', id) })
   }
 
   get #recoveryEpoch(): number {
@@ -307,7 +313,7 @@ export class RaftTransport {
     const nowMs = this.#deps.clock.monotonicMs()
     if (nowMs < this.#announcement.atMs + ANNOUNCEMENT_MS) return
     this.#announcement.peer?.close()
-    const peer = this.#deps.network.dial(address)
+    const peer = this.#dial(from, address)
     this.#announcement = { peer, atMs: nowMs }
     const stream = peer.open(methods.raft.exchange)
     stream.handle({ message: noop, close: noop })

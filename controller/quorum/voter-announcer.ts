@@ -9,6 +9,7 @@ import type { ErrorBoundary } from '../../src/lib/error-boundary.ts'
 import type { BrokerImage, MetadataImage } from '../../src/lib/metadata/image.ts'
 import { NetworkError, type Logger, type Network, type Peer } from '../../src/lib/ports.ts'
 import { methods } from '../../src/lib/rpc/protos.ts'
+import { dialBroker } from '../../src/lib/rpc/recipient.ts'
 import { votersIn } from './quorum-members.ts'
 import type { Membership } from '../raft/types.ts'
 
@@ -61,7 +62,7 @@ export class VoterAnnouncer {
   async #tell({ address, id }: BrokerImage): Promise<void> {
     const { clusterId, logger, network } = this.#deps
     const voters = votersIn(this.#deps.membership().members)
-    const peer = network.dial(address)
+    const peer = dialBroker(network, this.#deps.image(), id)
     this.#calls.set(id, peer)
     try {
       await peer.call(methods.replica.suggestVoters, { clusterId, voters }, CALL_TIMEOUT_MS)

@@ -192,6 +192,7 @@ export function describeCluster(
   }
   return {
     clusterId: image.clusterId,
+    clusterUuid: image.clusterUuid,
     featureLevel: image.featureLevel,
     metadataOffset: image.offset,
     controllerId: leaderId,

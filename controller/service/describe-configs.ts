@@ -13,13 +13,14 @@ import { clusterLayers, publishedLayers } from '../../src/lib/config/resolver.ts
 import type { WorkerUse } from '../../src/lib/config/group-config.ts'
 import { findWorkerQueues } from '../../src/lib/config/worker-queue-lookup.ts'
 import { coordinatorTopic } from '../../src/lib/metadata/coordinator-topic.ts'
-import { type BrokerImage, type ConfigEntries, type MetadataImage } from '../../src/lib/metadata/image.ts'
+import type { ConfigEntries, MetadataImage } from '../../src/lib/metadata/image.ts'
 import { partitionOfId } from '../../src/lib/metadata/partition-of-id.ts'
 import { OFFSETS_TOPIC } from '../../src/lib/metadata/topic-name.ts'
 import { NetworkError, type Network, type Peer } from '../../src/lib/ports.ts'
 import type { ConfigDescription, ConfigResource } from '../../src/lib/rpc/messages.ts'
 import { okStatus, statusOf } from '../../src/lib/rpc/status-codec.ts'
 import { methods } from '../../src/lib/rpc/protos.ts'
+import { dialBroker } from '../../src/lib/rpc/recipient.ts'
 
 const BROKER_TIMEOUT_MS = 2_000
 
@@ -51,7 +52,7 @@ async function askCoordinators(network: Network, image: MetadataImage, groups: r
   const peers = new Map<number, Peer>()
   try {
     return await findWorkerQueues(image, groups, (id, request, timeoutMs) => {
-      const peer = getOrCreate(peers, id, () => network.dial(image.brokers.get(id)?.address ?? ''))
+      const peer = getOrCreate(peers, id, () => dialBroker(network, image, id))
       return peer.call(methods.queues.describeQueue, request, timeoutMs)
     })
   } finally {
@@ -78,7 +79,7 @@ async function valuesOf(
   }
   const broker = findBroker(image, resource.name)
   if (!broker.ok) return broker
-  const files = await fetchStaticConfig(deps.network, broker.value)
+  const files = await fetchStaticConfig(deps.network, image, broker.value.id)
   if (!files.ok) return files
   return ok(describeBroker(image, broker.value, files.value, common))
 }
@@ -91,8 +92,8 @@ export function coordinatorOf(image: MetadataImage, group: string): number {
 }
 
 /** Fetches the static configuration from a broker, because only the broker can read its own configuration files. */
-async function fetchStaticConfig(network: Network, { id, address }: BrokerImage): Promise<Result<ConfigEntries>> {
-  const peer = network.dial(address)
+async function fetchStaticConfig(network: Network, image: MetadataImage, id: number): Promise<Result<ConfigEntries>> {
+  const peer = dialBroker(network, image, id)
   try {
     const { configs } = await peer.call(methods.data.describeStaticConfig, {}, BROKER_TIMEOUT_MS)
     return ok(new Map(configs.map(({ key, value }) => [key, value])))

@@ -25,6 +25,7 @@ import { AdminAudit, type AdminHandler, type AdminMethod } from './admin-audit.t
 import type { CancellableDelays } from './cancellable-delays.ts'
 import { checkNestedItems } from './nested-items.ts'
 import { requestedBy, viaOf } from './request-origin.ts'
+import { addressedTo, mismatchOf, nodeName } from '../../src/lib/rpc/recipient.ts'
 
 const RETRY_MS = 20
 const REQUEST_ID = /^[A-Za-z0-9_-]{1,64}$/
@@ -40,6 +41,7 @@ const MARGIN_MS = 30
 const NO_BROKER = { brokerId: -1, brokerEpoch: -1 }
 
 export interface ForwardDependencies {
+  readonly clusterId?: string
   readonly controller: ActiveController
   readonly network: Network
   readonly clock: Clock
@@ -191,7 +193,7 @@ export class Forwarder {
     const { controller, clock } = this.#deps
     try {
       if (controller.isActive) return { response: await handle(request, this.#originalCaller(caller)) }
-      const address = controller.notController().leader?.address ?? ''
+      const { address = '', id = -1 } = controller.notController().leader ?? {}
       const leftMs = deadlineMs - clock.monotonicMs()
       if (address === '' || leftMs <= 0) return undefined
       // A broker that forwards a request includes the client's principal. If the broker did not authenticate as a node,
@@ -200,8 +202,10 @@ export class Forwarder {
         caller.node === undefined && caller.forwarded !== undefined
           ? caller.forwarded
           : { principal: caller.principal, ...NO_BROKER, via: viaOf(caller) }
-      return { response: await this.#peer(address).call(method, request, leftMs, forwarded) }
+      const recipient = { clusterId: this.#deps.clusterId, node: nodeName('controller', id) }
+      return { response: await this.#peer(address).call(addressedTo(recipient, method), request, leftMs, forwarded) }
     } catch (error) {
+      if (error instanceof NetworkError && mismatchOf(error) !== undefined) return undefined
       if (isResultUnknown(error)) throw error
       if (error instanceof WeirError && error.code === ErrorCode.NOT_CONTROLLER) return undefined
       throw error

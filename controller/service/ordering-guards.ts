@@ -20,6 +20,7 @@ import type {
 } from '../../src/lib/rpc/messages.ts'
 import { methods } from '../../src/lib/rpc/protos.ts'
 import { faultOf } from '../../src/lib/rpc/status-codec.ts'
+import { dialBroker } from '../../src/lib/rpc/recipient.ts'
 import type { ActiveController } from '../active-controller.ts'
 import { coordinatorOf } from './describe-configs.ts'
 
@@ -127,7 +128,7 @@ async function describeQueues(
 ): Promise<Result<readonly (DescribeQueueResponse | undefined)[]>> {
   if (!image.topicIdByName.has(OFFSETS_TOPIC)) return ok([])
   const describe = async (group: string) => {
-    const peer = network.dial(image.brokers.get(coordinatorOf(image, group))?.address ?? '')
+    const peer = dialBroker(network, image, coordinatorOf(image, group))
     try {
       return await peer.call(methods.queues.describeQueue, { group }, TIMEOUT_MS)
     } catch (error) {

@@ -25,12 +25,17 @@ const VALUE_CHARS_MAX = 100
 export interface FormCluster {
   readonly kind: 'formCluster'
   readonly clusterId: string
+  readonly clusterUuid?: string | undefined
   readonly featureLevel: number
 }
 
-export function formCluster(image: MetadataImage, { clusterId, featureLevel }: FormCluster): CommandResult<undefined> {
+export function formCluster(
+  image: MetadataImage,
+  { clusterId, clusterUuid, featureLevel }: FormCluster
+): CommandResult<undefined> {
   if (image.clusterId !== '') return accept(undefined, [])
-  const records: MetadataRecord[] = [{ kind: 'clusterId', clusterId }]
+  const hasUuid = clusterUuid !== undefined && supports({ featureLevel }, 'clusterUuid')
+  const records: MetadataRecord[] = [{ kind: 'clusterId', clusterId, ...(hasUuid && { clusterUuid }) }]
   if (featureLevel > OLDEST_FEATURE_LEVEL) records.push({ kind: 'featureLevel', level: featureLevel })
   return accept(undefined, records)
 }

@@ -2,6 +2,7 @@
 
 import { ErrorCode, fault, WeirError } from '../lib/base/error-code.ts'
 import { NetworkError } from '../lib/ports.ts'
+import { mismatchOf } from '../lib/rpc/recipient.ts'
 
 /** Converts a NetworkError to a WeirError. Any other value is returned unchanged. */
 export function asWeirError(error: unknown): unknown {
@@ -45,5 +46,7 @@ export function failureReason(error: unknown): string {
   const cause = error instanceof WeirError ? error.cause : error
   if (cause instanceof NetworkError && cause.code === 'TIMEOUT') return 'timed out'
   const { message } = error as Error
-  return /\bE(?:CONN[A-Z]+|HOSTUNREACH|NETUNREACH|NOTFOUND)\b/.exec(message)?.[0] ?? message
+  return (
+    mismatchOf(error)?.reason ?? /\bE(?:CONN[A-Z]+|HOSTUNREACH|NETUNREACH|NOTFOUND)\b/.exec(message)?.[0] ?? message
+  )
 }

@@ -303,6 +303,21 @@ export type OpenKeyValueStore = (path: string) => Promise<KeyValueStore>
 
 // ---- network --------------------------------------------------------------------------------------------
 
+/** The node for which a call is meant. A field that is absent or empty matches every node. */
+export interface Recipient {
+  readonly clusterId?: string | undefined
+  /** Distinguishes clusters with the same id. */
+  readonly clusterUuid?: string | undefined
+  /** A node such as `broker-3`, or a kind of node: `broker` or `controller`. */
+  readonly node?: string | undefined
+}
+
+/** A node's own identity. `clusterUuid` is undefined until the node has loaded its metadata. */
+export interface NodeIdentity extends Recipient {
+  readonly clusterId: string
+  readonly node: string
+}
+
 /** An RPC method with its codec. The codec is exposed so that the simulator can transport encoded bytes. */
 export interface Method<Req, Res> {
   /** The gRPC path, such as `/weir.v1.Service/Name`. */
@@ -310,6 +325,8 @@ export interface Method<Req, Res> {
   readonly kind: 'unary' | 'stream'
   /** Replaces the client's `authorization` header. See src/lib/base/delegation.ts. */
   readonly authorization?: string
+  /** Any other node rejects the call with UNAVAILABLE, and the peer reconnects. See src/lib/rpc/recipient.ts. */
+  readonly recipient?: Recipient
   encodeRequest(request: Req): Uint8Array
   /** Throws RangeError if the bytes are malformed or contain an int64 outside ±(2^53−1). */
   decodeRequest(bytes: Uint8Array): Req
@@ -460,8 +477,16 @@ export interface Listener {
 }
 
 export interface Network {
-  /** Serves `handlers` on host:port. Rejects with a NetworkError such as EADDRINUSE. `memory` limits clients. */
-  listen(address: string, handlers: readonly Handler[], memory?: MemoryBudget): Promise<Listener>
+  /**
+   * Serves `handlers` on host:port. Rejects with a NetworkError such as EADDRINUSE. `memory` limits clients. Calls whose
+   * recipient differs from `identity` are rejected.
+   */
+  listen(
+    address: string,
+    handlers: readonly Handler[],
+    memory?: MemoryBudget,
+    identity?: () => NodeIdentity
+  ): Promise<Listener>
   /** Returns a client for `address`. Never fails, because the client connects on first use and reconnects as needed. */
   dial(address: string): Peer
 }

@@ -337,12 +337,13 @@ function guardedConnection(
 
 function guardedNetwork(network: Network, faults: FaultState): Network {
   return {
-    listen: async (address, handlers, memory) => {
+    listen: async (address, handlers, memory, identity) => {
       const listener = await faults.guard(
         network.listen(
           address,
           handlers.map((handler) => guardedHandler(handler, faults)),
-          memory
+          memory,
+          identity
         )
       )
       const close = () => listener.close(0)

@@ -49,6 +49,7 @@ export async function describeMetadata({
   })
   return {
     clusterId: image.clusterId,
+    clusterUuid: image.clusterUuid,
     metadataOffset: image.offset,
     controllerId,
     brokers: [...image.brokers.values()].map(({ id, address, rack, fenced }) => ({ id, address, rack, fenced })),

@@ -100,6 +100,7 @@ class SubscriberNetwork implements Network {
     const isOwn = ({ id }: { readonly id: number }) => Number(id === this.#deps.brokerId)
     return {
       clusterId: image.clusterId,
+      clusterUuid: image.clusterUuid,
       metadataOffset: image.offset,
       controllerId: -1,
       brokers: [...image.brokers.values()].sort((a, b) => isOwn(b) - isOwn(a)),

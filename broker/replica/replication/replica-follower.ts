@@ -27,12 +27,14 @@ import type {
   ReplicaResponse
 } from '../../../src/lib/rpc/messages.ts'
 import { methods } from '../../../src/lib/rpc/protos.ts'
+import { dialNode, nodeName } from '../../../src/lib/rpc/recipient.ts'
 import type { Partition } from '../partition.ts'
 import type { ReplicationThrottle, ThrottleShare } from './replication-throttle.ts'
 
 export interface ReplicaFollowerDependencies {
   readonly brokerId: number
   readonly leaderId: number
+  readonly clusterId?: string
   readonly timers: Timers
   readonly network: Network
   readonly logger: Logger
@@ -290,7 +292,8 @@ export class ReplicaFollower {
     }
     if (this.#peer?.address !== address) {
       this.#peer?.close()
-      this.#peer = this.#deps.network.dial(address)
+      const { clusterId, leaderId, network } = this.#deps
+      this.#peer = dialNode(network, address, { clusterId, node: nodeName('broker', leaderId) })
     }
     const stream = this.#peer.open(methods.replica.fetchStream)
     this.#stream = stream

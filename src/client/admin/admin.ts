@@ -33,7 +33,7 @@ import { quorumAdmin } from './quorum-admin.ts'
 import { describeReplicas } from './replica-description.ts'
 import { transactionAdmin } from './transaction-admin.ts'
 import { observeUpgrade, rethrowConfigError, unfinishedUpgradeError } from './upgrade-status.ts'
-import type { ClusterClient } from '../cluster/cluster-client.ts'
+import { nodeTarget, type ClusterClient } from '../cluster/cluster-client.ts'
 import type {
   Admin,
   ConfigResource,
@@ -406,7 +406,8 @@ function brokerAdmin(cluster: ClusterClient) {
       if (broker === undefined) throw brokerNotRegistered(brokerId)
       const retryUntilMs = broker.state === 'fenced' ? 0 : Math.min(deadlineMs, cluster.nowMs + RECONNECT_WITHIN_MS)
       return await retry({
-        run: () => cluster.callAt(broker.address, methods.data.describeLogDir, {}, deadlineMs - cluster.nowMs),
+        run: () =>
+          cluster.callAt(nodeTarget('broker', broker), methods.data.describeLogDir, {}, deadlineMs - cluster.nowMs),
         pause: (_attempt, error) => {
           if (!(error instanceof NetworkError) || cluster.nowMs + RECONNECT_RETRY_MS >= retryUntilMs)
             throw asWeirError(error)

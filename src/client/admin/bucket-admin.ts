@@ -6,7 +6,7 @@ import { topicNameFault } from '../../lib/metadata/topic-name.ts'
 import type { Method } from '../../lib/ports.ts'
 import type { RestoreClusterResponse } from '../../lib/rpc/messages.ts'
 import { methods } from '../../lib/rpc/protos.ts'
-import { NO_TOPIC, type ClusterClient } from '../cluster/cluster-client.ts'
+import { nodeTarget, NO_TOPIC, type ClusterClient } from '../cluster/cluster-client.ts'
 import { asWeirError, failureReason, isRetriableError } from '../errors.ts'
 import { callBroker, deadlineOf } from './admin-caller.ts'
 import { verifyBackup } from './backup-verification.ts'
@@ -85,7 +85,8 @@ async function probeBucket(cluster: ClusterClient): Promise<BucketProbe[]> {
   const { brokers } = await callBroker(cluster, methods.data.getMetadata, { topics: [NO_TOPIC] })
   const probe = async (broker: number, address: string): Promise<BucketProbe[]> => {
     try {
-      const { error, url, versioned } = await cluster.callAt(address, methods.backups.probeBucket, {}, PROBE_TIMEOUT_MS)
+      const target = nodeTarget('broker', { id: broker, address })
+      const { error, url, versioned } = await cluster.callAt(target, methods.backups.probeBucket, {}, PROBE_TIMEOUT_MS)
       return url === '' ? [] : [{ broker, url, ...(error !== '' && { error }), ...(versioned && { versioned }) }]
     } catch (caught) {
       const error = asWeirError(caught)

@@ -8,7 +8,7 @@ import { OFFSETS_TOPIC } from '../../lib/metadata/topic-name.ts'
 import { NetworkError, type Method } from '../../lib/ports.ts'
 import type { DescribeNodeResponse, NodeEndpoint } from '../../lib/rpc/messages.ts'
 import { methods } from '../../lib/rpc/protos.ts'
-import type { ClusterClient } from '../cluster/cluster-client.ts'
+import { nodeTarget, type ClusterClient } from '../cluster/cluster-client.ts'
 import { toClusterDescription } from './cluster-description.ts'
 import { failureReason, isRetriableError } from '../errors.ts'
 import { isQuorumInSync } from './health-assessment.ts'
@@ -121,8 +121,13 @@ export class HealthObserver {
     const { error, node } = await this.#describeNode(address)
     const probe = { kind, id, address }
     if (node === undefined) return error === undefined ? probe : { ...probe, error }
-    if (node.kind !== kind || node.id !== id)
+    if (node.kind !== kind || node.id !== id) {
+      // A call that names the node closes the connection, so that the next observation resolves the name again.
+      await this.#client
+        .callAt(nodeTarget(kind, probe), methods.node.describeNode, {}, this.#stepTimeoutMs)
+        .catch(failedReply)
       return { ...probe, error: `the address belongs to ${node.kind} ${node.id}` }
+    }
     const { state, ready, disconnectedBrokers, stalledPartitions, metadataStalled, unavailableCoordinators } = node
     const status = { state, ready, disconnectedBrokers, stalledPartitions, metadataStalled, unavailableCoordinators }
     const { bucket, strayReplicas = 0, usage } = node

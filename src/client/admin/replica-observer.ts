@@ -9,7 +9,7 @@ import type {
   PartitionMetadata
 } from '../../lib/rpc/messages.ts'
 import { methods } from '../../lib/rpc/protos.ts'
-import type { ClusterClient } from '../cluster/cluster-client.ts'
+import { nodeTarget, type ClusterClient } from '../cluster/cluster-client.ts'
 import { asWeirError } from '../errors.ts'
 import { throwIfFailed } from './admin-caller.ts'
 
@@ -87,7 +87,8 @@ async function askBroker(client: ClusterClient, broker: BrokerAddress, query: Re
   try {
     const request = { topic, partitions, includeStorage }
     const limitMs = Math.min(timeoutMs, client.timeoutMs / 2)
-    return { ...broker, response: await client.callAt(broker.address, methods.data.describeReplicas, request, limitMs) }
+    const response = await client.callAt(nodeTarget('broker', broker), methods.data.describeReplicas, request, limitMs)
+    return { ...broker, response }
   } catch (caught) {
     const error = asWeirError(caught)
     if (!(error instanceof WeirError)) throw error

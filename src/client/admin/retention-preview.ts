@@ -5,7 +5,7 @@ import { getOrCreate, groupByKey } from '../../lib/base/maps.ts'
 import { sumHolds } from '../../lib/rpc/cleanup-holds.ts'
 import type { PreviewRetentionRequest, ReplicaRetention } from '../../lib/rpc/messages.ts'
 import { methods } from '../../lib/rpc/protos.ts'
-import type { ClusterClient } from '../cluster/cluster-client.ts'
+import { nodeTarget, type ClusterClient } from '../cluster/cluster-client.ts'
 import { asWeirError } from '../errors.ts'
 import type { Admin, ConfigChange, RetentionPreview, TopicRetentionPreview, UnfinishedJobs } from '../types.ts'
 import { describeHold } from './hold-owners.ts'
@@ -39,7 +39,9 @@ export async function previewRetention(
     brokers.map(async ({ id, address, fenced }) =>
       fenced
         ? weirError('BROKER_NOT_AVAILABLE', `broker ${id} is fenced`)
-        : cluster.callAt(address, methods.data.previewRetention, request, timeoutMs).catch(errorAsResponse)
+        : cluster
+            .callAt(nodeTarget('broker', { id, address }), methods.data.previewRetention, request, timeoutMs)
+            .catch(errorAsResponse)
     )
   )
   const errors = responses.filter((response) => response instanceof WeirError)

@@ -4,7 +4,7 @@ import { ErrorCode, weirError, WeirError } from '../../lib/base/error-code.ts'
 import { UNREPORTED_RELEASE } from '../../lib/base/release.ts'
 import { NetworkError } from '../../lib/ports.ts'
 import { methods } from '../../lib/rpc/protos.ts'
-import type { ClusterClient } from '../cluster/cluster-client.ts'
+import { nodeTarget, type ClusterClient } from '../cluster/cluster-client.ts'
 import type { ClusterDescription, NodeVersion, UpgradeStatus } from '../types.ts'
 
 const PROBE_TIMEOUT_MS_MAX = 3_000
@@ -71,7 +71,7 @@ async function probe(client: ClusterClient, node: NodeVersion): Promise<NodeVers
   const unreported = { ...node, version: UNREPORTED_RELEASE.version, maxFeatureLevel: UNREPORTED_RELEASE.featureLevel }
   try {
     const timeoutMs = Math.min(client.timeoutMs / 2, PROBE_TIMEOUT_MS_MAX)
-    const found = await client.callAt(node.address, methods.node.describeNode, {}, timeoutMs)
+    const found = await client.callAt(nodeTarget(node.kind, node), methods.node.describeNode, {}, timeoutMs)
     if (found.kind !== node.kind || found.id !== node.id) return node
     const { version, maxFeatureLevel } = found
     return version === undefined ? unreported : { ...node, version, maxFeatureLevel }

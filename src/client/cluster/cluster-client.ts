@@ -4,15 +4,17 @@
 // - Only one refresh runs at a time. If a node has not responded after 50 ms, the refresh also queries a second node.
 // - `MetadataSources` decides which nodes to ask. This class sends the requests and reports the outcomes to it.
 // - A new topic is looked up separately from the known topics, which may have thousands of partitions.
+// - Every call is addressed to the cluster that responded first, and to a node if only that node should respond.
 // - A leader hint in an error response is applied immediately.
 
 import { ErrorCode, WeirError, weirError, type LeaderHint } from '../../lib/base/error-code.ts'
 import { noop } from '../../lib/base/async.ts'
 import { getOrCreate } from '../../lib/base/maps.ts'
 import { backoffMs } from '../../lib/base/retry.ts'
-import { NetworkError, type Method, type Peer } from '../../lib/ports.ts'
+import { NetworkError, type MessageStream, type Method, type Peer, type Recipient } from '../../lib/ports.ts'
 import type { GetMetadataResponse } from '../../lib/rpc/messages.ts'
 import { methods } from '../../lib/rpc/protos.ts'
+import { addressedTo, dialNode, mismatchOf, nodeName } from '../../lib/rpc/recipient.ts'
 import { ClusterView, type PartitionView, type TopicView } from './cluster-view.ts'
 import { asWeirError, isRetriableError } from '../errors.ts'
 import { Lifetime } from '../lifetime.ts'
@@ -48,6 +50,19 @@ const UPDATE_WAIT_MS = 500
 const TOPICS_MAX = 100_000
 const NEEDS_BROKER = 'it needs a broker, but only controllers respond'
 
+/** An address with the node that must respond there, as in `Recipient.node`. */
+export interface NodeTarget {
+  readonly address: string
+  readonly node: string
+}
+
+export function nodeTarget(
+  kind: 'broker' | 'controller',
+  { address, id }: { readonly address: string; readonly id: number }
+): NodeTarget {
+  return { address, node: nodeName(kind, id) }
+}
+
 export class ClusterClient {
   readonly ports: ClientPorts
   readonly lifetime: Lifetime
@@ -65,6 +80,8 @@ export class ClusterClient {
   #refreshedMs: number
   #controllerResponses = 0
   #isBrokerless = false
+  /** Set while another cluster is the only one that responds. */
+  #otherCluster: { readonly firstMs: number; readonly lastMs: number; readonly message: string } | undefined
 
   constructor(ports: ClientPorts, bootstrap: readonly string[], timeoutMs: number, renewsToken = false) {
     this.renewsToken = renewsToken
@@ -186,8 +203,8 @@ export class ClusterClient {
   /** Bypasses `callAt`, because a response from a stale broker must not make that broker the preferred one again. */
   async #crossCheck(address: string): Promise<void> {
     this.lifetime.throwIfEnded()
-    const response = this.peer(address).call(
-      methods.data.getMetadata,
+    const response = this.#peer(address).call(
+      addressedTo(this.anyBroker, methods.data.getMetadata),
       { topics: [...this.#topics] },
       METADATA_TIMEOUT_MS
     )
@@ -338,22 +355,66 @@ export class ClusterClient {
     return this.#call(method, request, deadlineMs, 'nodes', attemptMs)
   }
 
-  /** Calls one node without retrying. Rejects with NetworkError or WeirError. */
-  async callAt<Req, Res>(address: string, method: Method<Req, Res>, request: Req, timeoutMs: number): Promise<Res> {
+  /**
+   * Calls one node without retrying. At a plain address, such as that of a load balancer, any node of this cluster may
+   * respond. Rejects with NetworkError or WeirError.
+   */
+  callAt<Req, Res>(at: string | NodeTarget, method: Method<Req, Res>, request: Req, timeoutMs: number): Promise<Res> {
+    const { address, node } = typeof at === 'string' ? { address: at, node: undefined } : at
+    const { clusterId, clusterUuid } = this.#view.cluster
+    // A node that is still starting does not know its cluster's UUID, but can describe its state.
+    const isProbe = method.path === methods.node.describeNode.path
+    const recipient = { clusterId, clusterUuid: isProbe ? undefined : clusterUuid, node }
+    return this.callUnchecked(address, addressedTo(recipient, method), request, timeoutMs)
+  }
+
+  /** Like `callAt`, but a node of any cluster may respond. Use it only to find out who is at an address. */
+  async callUnchecked<Req, Res>(
+    address: string,
+    method: Method<Req, Res>,
+    request: Req,
+    timeoutMs: number
+  ): Promise<Res> {
     this.lifetime.throwIfEnded()
     try {
-      const response = await this.lifetime.within(this.peer(address).call(method, request, Math.max(timeoutMs, 1)))
+      const response = await this.lifetime.within(this.#peer(address).call(method, request, Math.max(timeoutMs, 1)))
       this.#sources.onResponse(address)
+      this.#otherCluster = undefined
       return response
     } catch (error) {
       const isRemoved = error instanceof WeirError && error.code === ErrorCode.NOT_CONTROLLER
       if (error instanceof NetworkError || isRemoved) this.markSuspect(address)
+      const mismatch = mismatchOf(error)
+      if (mismatch?.isOtherCluster === true) {
+        const firstMs = this.#otherCluster?.firstMs ?? this.nowMs
+        this.#otherCluster = { firstMs, lastMs: this.nowMs, message: `${address}: ${mismatch.reason}` }
+      }
       throw error
     }
   }
 
-  /** Returns the shared connection to `address`. Produce and fetch streams use separate connections. */
-  peer(address: string): Peer {
+  /** The recipient of calls that every broker of this cluster can serve. */
+  get anyBroker(): Recipient {
+    return { ...this.#view.cluster, node: 'broker' }
+  }
+
+  /** Returns the broker that the cached metadata has at `address`, or else any broker. */
+  brokerAt(address: string): NodeTarget {
+    const id = this.#view.brokerAt(address)
+    return id === undefined ? { address, node: 'broker' } : nodeTarget('broker', { address, id })
+  }
+
+  /** Opens a stream on the shared connection. */
+  openAt<Req, Res>({ address, node }: NodeTarget, method: Method<Req, Res>): MessageStream<Req, Res> {
+    return this.#peer(address).open(addressedTo({ ...this.#view.cluster, node }, method))
+  }
+
+  /** Returns a separate connection to the broker at `address`, for a produce or fetch stream. */
+  dial(address: string): Peer {
+    return dialNode(this.ports.network, address, () => ({ ...this.#view.cluster, node: this.brokerAt(address).node }))
+  }
+
+  #peer(address: string): Peer {
     return getOrCreate(this.#peers, address, () => this.ports.network.dial(address))
   }
 
@@ -367,6 +428,12 @@ export class ClusterClient {
   #timeoutError(operation: string, failure: unknown): Error {
     const known = asWeirError(failure)
     if (known instanceof Error && !isRetriableError(known)) return known
+    const other = this.#otherCluster
+    // A brief encounter with another cluster must stay retriable, because DNS may only be lagging.
+    if (other !== undefined && other.lastMs - other.firstMs >= this.timeoutMs / 2) {
+      const hint = 'connect again if the cluster was replaced, and otherwise check `bootstrap` and DNS'
+      return weirError('INCONSISTENT_CLUSTER_ID', other.message, hint)
+    }
     const reason = known instanceof Error ? `: ${known.message}` : ''
     return Object.assign(
       weirError(
@@ -402,7 +469,11 @@ export class ClusterClient {
           if (this.#sources.rank(scope).length > 0) continue
         } else {
           const timeoutMs = Math.min(deadlineMs - this.nowMs, attemptMs)
-          return await this.callAt(address, method, request, timeoutMs)
+          const response = await this.callAt(this.#anyNodeAt(address), method, request, timeoutMs)
+          // A node of release 0.5 ignores the recipient.
+          if (method.path === methods.data.getMetadata.path)
+            this.#view.checkCluster(address, response as GetMetadataResponse)
+          return response
         }
       } catch (error) {
         if (!isRetriableError(error)) throw asWeirError(error)
@@ -415,6 +486,11 @@ export class ClusterClient {
       }
       await this.backOff(attempt, deadlineMs, failure)
     }
+  }
+
+  /** Any broker will do at a broker's address. Otherwise, outdated metadata would prevent its own refresh. */
+  #anyNodeAt(address: string): string | NodeTarget {
+    return this.#view.brokerAddresses().includes(address) ? { address, node: 'broker' } : address
   }
 
   async #refresh(topics: () => readonly string[]): Promise<void> {
@@ -453,7 +529,7 @@ export class ClusterClient {
   async #fetchMetadata(address: string, requested: readonly string[]): Promise<GetMetadataResponse | undefined> {
     const topics = requested.length === 0 ? [NO_TOPIC] : requested
     try {
-      return await this.callAt(address, methods.data.getMetadata, { topics }, METADATA_TIMEOUT_MS)
+      return await this.callAt(this.#anyNodeAt(address), methods.data.getMetadata, { topics }, METADATA_TIMEOUT_MS)
     } catch (error) {
       if (isRetriableError(error) || this.#view.brokerAddresses().includes(address)) throw error
       return undefined

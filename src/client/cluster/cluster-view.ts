@@ -2,8 +2,10 @@
 // newer ones.
 
 import { ErrorCode, weirError, type LeaderHint, type WeirError } from '../../lib/base/error-code.ts'
+import type { Recipient } from '../../lib/ports.ts'
 import type { BrokerAddress, GetMetadataResponse, TopicMetadata } from '../../lib/rpc/messages.ts'
 import { errorOf } from '../../lib/rpc/status-codec.ts'
+import { NO_CLUSTER_UUID } from '../../lib/rpc/recipient.ts'
 
 export interface PartitionView {
   readonly partition: number
@@ -23,7 +25,7 @@ export interface TopicView {
   readonly maxDelayMs?: number | undefined
 }
 
-type BrokerList = Pick<GetMetadataResponse, 'brokers' | 'clusterId' | 'metadataOffset'>
+type BrokerList = Pick<GetMetadataResponse, 'brokers' | 'clusterId' | 'clusterUuid' | 'metadataOffset'>
 
 export class ClusterView {
   readonly #brokers = new Map<number, BrokerAddress>()
@@ -35,7 +37,18 @@ export class ClusterView {
   readonly #topicOffsets = new Map<string, number>()
   readonly #authorizationErrors = new Map<string, WeirError>()
   #brokersOffset = -1
-  #clusterId = ''
+  #cluster: Recipient = {}
+
+  /** The cluster of the first node that responded. */
+  get cluster(): Recipient {
+    return this.#cluster
+  }
+
+  /** Returns the id of the broker at `address`, unless there are none or several. */
+  brokerAt(address: string): number | undefined {
+    const [first, second] = this.brokers.filter((broker) => broker.address === address)
+    return second === undefined ? first?.id : undefined
+  }
 
   /** The highest metadata offset of any response. */
   get metadataOffset(): number {
@@ -76,15 +89,23 @@ export class ClusterView {
   }
 
   /** Throws if `source` belongs to another cluster than the first node that responded. */
-  updateBrokers(source: string, { brokers, clusterId, metadataOffset }: BrokerList): void {
-    this.#clusterId ||= clusterId
-    if (clusterId !== this.#clusterId) {
+  checkCluster(source: string, { clusterId, clusterUuid = NO_CLUSTER_UUID }: BrokerList): void {
+    if (!this.#cluster.clusterId && clusterId !== '') this.#cluster = { clusterId, clusterUuid }
+    const own = this.#cluster
+    if (own.clusterId !== undefined && (clusterId !== own.clusterId || clusterUuid !== own.clusterUuid)) {
+      const other = clusterId === own.clusterId ? 'another cluster with that id' : `cluster ${own.clusterId}`
       throw weirError(
         'INCONSISTENT_CLUSTER_ID',
-        `${source} belongs to cluster ${clusterId}, but this connection is to cluster ${this.#clusterId}`,
+        `${source} belongs to cluster ${clusterId}, but this connection is to ${other}`,
         'make sure that all `bootstrap` addresses belong to the same cluster'
       )
     }
+  }
+
+  /** Throws like `checkCluster`. */
+  updateBrokers(source: string, list: BrokerList): void {
+    this.checkCluster(source, list)
+    const { brokers, metadataOffset } = list
     if (metadataOffset < this.#brokersOffset) return
     this.#brokersOffset = metadataOffset
     this.#brokers.clear()

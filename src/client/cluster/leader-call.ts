@@ -38,7 +38,7 @@ export async function callLeader<Req, Res extends { readonly status: Status | nu
     if (view.address !== '') {
       try {
         const response = await cluster.callAt(
-          view.address,
+          cluster.brokerAt(view.address),
           method,
           buildRequest(view.leaderEpoch),
           Math.min(deadlineMs - cluster.nowMs, attemptTimeoutMs)

@@ -4,6 +4,7 @@
 import { fault, WeirError } from '../../lib/base/error-code.ts'
 import { deferred, noop } from '../../lib/base/async.ts'
 import type { Lifetime } from '../lifetime.ts'
+import { mismatchOf } from '../../lib/rpc/recipient.ts'
 
 export interface MetadataRoundDependencies {
   readonly lifetime: Lifetime
@@ -60,7 +61,7 @@ export async function runMetadataRound(deps: MetadataRoundDependencies, addresse
 }
 
 function allFailedError(queried: readonly string[], failures: readonly unknown[]): Error {
-  const last = failures.at(-1)
+  const last = failures.find((failure) => mismatchOf(failure)?.isOtherCluster) ?? failures.at(-1)
   const serverError = failures.find((failure) => failure instanceof WeirError)
   const name = serverError === undefined ? 'NETWORK_EXCEPTION' : serverError.name
   const reason =

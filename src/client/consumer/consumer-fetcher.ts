@@ -144,10 +144,10 @@ export class ConsumerFetcher {
   #streamTo(address: string): FetchStream {
     let stream = this.#streams.get(address)
     if (stream === undefined) {
-      const { network, clock } = this.#cluster.ports
+      const { clock } = this.#cluster.ports
       const created: FetchStream = new FetchStream(
         { address, isolation: this.#isolation },
-        network,
+        this.#cluster,
         clock,
         this.#pool,
         {

@@ -41,7 +41,7 @@ type FetchMessageStream = MessageStream<FetchStreamRequest, FetchStreamResponse>
 export class FetchStream {
   readonly address: string
   readonly #isolation: Isolation
-  readonly #network: Network
+  readonly #network: Pick<Network, 'dial'>
   readonly #clock: Clock
   readonly #pool: CreditPool
   readonly #events: FetchStreamEvents
@@ -59,7 +59,7 @@ export class FetchStream {
 
   constructor(
     { address, isolation }: { readonly address: string; readonly isolation: Isolation },
-    network: Network,
+    network: Pick<Network, 'dial'>,
     clock: Clock,
     pool: CreditPool,
     events: FetchStreamEvents

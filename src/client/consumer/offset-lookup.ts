@@ -195,7 +195,8 @@ async function queryLeader(
   let results: readonly ListOffsetsResult[]
   try {
     const timeoutMs = Math.min(deadlineMs - cluster.nowMs, CALL_TIMEOUT_MS)
-    results = (await cluster.callAt(address, methods.data.listOffsets, { partitions, isolation }, timeoutMs)).partitions
+    const leader = cluster.brokerAt(address)
+    results = (await cluster.callAt(leader, methods.data.listOffsets, { partitions, isolation }, timeoutMs)).partitions
   } catch (error) {
     if (isRetriableError(error)) return error
     throw asWeirError(error)

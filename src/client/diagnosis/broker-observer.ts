@@ -38,7 +38,9 @@ export async function observeBroker(client: ClusterClient, admin: Admin, id: num
     checks.health(),
     address === undefined
       ? undefined
-      : checks.settle(client.callAt(address, methods.data.getMetadata, { topics: [NO_TOPIC] }, BROKER_TIMEOUT_MS))
+      : checks.settle(
+          client.callAt(client.brokerAt(address), methods.data.getMetadata, { topics: [NO_TOPIC] }, BROKER_TIMEOUT_MS)
+        )
   ])
   // Any response of the broker itself, even an error, shows that it is running.
   const error = reply instanceof WeirError && reply.cause !== undefined ? failureReason(reply) : undefined
@@ -46,7 +48,9 @@ export async function observeBroker(client: ClusterClient, admin: Admin, id: num
   const [logDir, settings, unhealthy = [], lastChange] = await Promise.all([
     address === undefined || error !== undefined
       ? undefined
-      : checks.run('disk usage', () => client.callAt(address, methods.data.describeLogDir, {}, BROKER_TIMEOUT_MS)),
+      : checks.run('disk usage', () =>
+          client.callAt(client.brokerAt(address), methods.data.describeLogDir, {}, BROKER_TIMEOUT_MS)
+        ),
     isFull
       ? checks.askController('its settings', () => admin.describeConfigs({ scope: 'broker', name: String(id) }))
       : [],

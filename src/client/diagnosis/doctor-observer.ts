@@ -205,7 +205,7 @@ export class SetupObserver {
   async #ask(address: string, timeoutMs: number): Promise<NodeReply> {
     const client = this.#client
     const request = { topics: [NO_TOPIC], describeConnection: true }
-    const ask = () => client.callAt(address, methods.data.getMetadata, request, timeoutMs)
+    const ask = () => client.callUnchecked(address, methods.data.getMetadata, request, timeoutMs)
     try {
       // The first request opens the connection and authenticates, so only the second is fast enough to compare clocks.
       await ask()
@@ -223,7 +223,12 @@ export class SetupObserver {
   }
 
   async #askController(address: string): Promise<NodeReply> {
-    const { brokers, id, join } = await this.#client.callAt(address, methods.node.describeNode, {}, ADDRESS_TIMEOUT_MS)
+    const { brokers, id, join } = await this.#client.callUnchecked(
+      address,
+      methods.node.describeNode,
+      {},
+      ADDRESS_TIMEOUT_MS
+    )
     const listed = brokers.map((broker) => ({ ...broker, rack: '', fenced: false }))
     return { kind: 'controller', id, clusterId: join?.clusterId, brokers: listed }
   }

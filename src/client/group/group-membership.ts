@@ -179,7 +179,7 @@ export class GroupMembership {
   #connect(address: string): void {
     if (this.#leaving || this.#lifetime.endError !== undefined) return
     if (address === '') return this.#scheduleConnect()
-    const stream = this.#cluster.peer(address).open(methods.groups.join)
+    const stream = this.#cluster.openAt(this.#cluster.brokerAt(address), methods.groups.join)
     this.#stream = stream
     this.#address = address
     const cancelTimeout = this.#lifetime.after(JOIN_TIMEOUT_MS, () => {
@@ -351,7 +351,7 @@ export class GroupMembership {
     if (partitions.length === 0) return
     throwFirstError(
       await this.#cluster.callAt(
-        coordinator,
+        this.#cluster.brokerAt(coordinator),
         methods.groups.commitOffsets,
         {
           group: this.#join.group,

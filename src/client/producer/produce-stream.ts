@@ -37,7 +37,7 @@ export class ProduceStream {
   /** Queues that may have a batch for this broker. */
   readonly ready = new Set<PartitionQueue>()
   scheduled = false
-  readonly #network: Network
+  readonly #network: Pick<Network, 'dial'>
   readonly #clock: Clock
   readonly #events: ProduceStreamEvents
   readonly #pending = new Fifo<PendingProduceRequest>(PENDING_MAX)
@@ -47,7 +47,7 @@ export class ProduceStream {
   #lastResponseMs = 0
   #idle: (() => void) | undefined
 
-  constructor(address: string, network: Network, clock: Clock, events: ProduceStreamEvents) {
+  constructor(address: string, network: Pick<Network, 'dial'>, clock: Clock, events: ProduceStreamEvents) {
     this.address = address
     this.#network = network
     this.#clock = clock

@@ -137,8 +137,8 @@ export class Sender {
   #streamTo(address: string): ProduceStream {
     let stream = this.#streams.get(address)
     if (stream === undefined) {
-      const { network, clock } = this.#cluster.ports
-      stream = new ProduceStream(address, network, clock, {
+      const { clock } = this.#cluster.ports
+      stream = new ProduceStream(address, this.#cluster, clock, {
         response: (sentBatch, result) => {
           this.#onResponse(sentBatch, result)
         },

@@ -129,7 +129,7 @@ export class SearchSession {
       maxBytes: fetchBytes
     }))
     const request = { maxWaitMs: 0, minBytes: 0, maxBytes: 0, form: FORM_BATCHES, partitions, isolation } as const
-    const response = await cluster.callAt(address, methods.data.fetch, request, FETCH_TIMEOUT_MS)
+    const response = await cluster.callAt(cluster.brokerAt(address), methods.data.fetch, request, FETCH_TIMEOUT_MS)
     return response.partitions.map((result, index) => {
       const error = errorOf(result.status)
       if (error === undefined || error.code === ErrorCode.OFFSET_OUT_OF_RANGE) return result

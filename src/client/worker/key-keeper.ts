@@ -2,9 +2,10 @@
 // start beside the handler. An open stream would keep the process alive, so each renewal uses a short one.
 
 import { ErrorCode, WeirError } from '../../lib/base/error-code.ts'
-import type { Peer, Timer } from '../../lib/ports.ts'
+import type { Peer, Recipient, Timer } from '../../lib/ports.ts'
 import type { JobClaim, Settlement, WorkOpen, WorkResponse } from '../../lib/rpc/messages.ts'
 import { methods } from '../../lib/rpc/protos.ts'
+import { dialNode } from '../../lib/rpc/recipient.ts'
 import type { ClientPorts } from '../types.ts'
 
 export interface KeptJob extends JobClaim {
@@ -14,6 +15,7 @@ export interface KeptJob extends JobClaim {
 /** What remains of a worker's connection. */
 export interface Handover {
   readonly addresses: readonly string[]
+  readonly recipient: Recipient
   readonly jobs: readonly KeptJob[]
   /** Returns the first message of the member's next stream. */
   nextOpen(claims: readonly JobClaim[]): WorkOpen
@@ -77,7 +79,7 @@ export class KeyKeeper {
 
   async #renewAt(address: string): Promise<boolean> {
     const open = this.#handover.nextOpen([...this.#jobs.values()])
-    const peer = this.#ports.network.dial(address)
+    const peer = dialNode(this.#ports.network, address, this.#handover.recipient)
     try {
       // A stream would re-create a deleted queue.
       const isDeleted = await peer

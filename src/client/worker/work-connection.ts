@@ -9,7 +9,7 @@ import type { Settlement, WorkOpen, WorkRequest, WorkResponse } from '../../lib/
 import { methods } from '../../lib/rpc/protos.ts'
 import { errorOf } from '../../lib/rpc/status-codec.ts'
 import { CONCURRENCY_MAX, HEARTBEAT_MS, isTemporaryRefusal, RESPONSE_BYTES_MAX } from '../../lib/rpc/work-protocol.ts'
-import type { ClusterClient } from '../cluster/cluster-client.ts'
+import { nodeTarget, type ClusterClient, type NodeTarget } from '../cluster/cluster-client.ts'
 import { asWeirError, isRetriableError } from '../errors.ts'
 import type { Lifetime } from '../lifetime.ts'
 import { JobLedger, type JobEvents } from './job-ledger.ts'
@@ -142,6 +142,7 @@ export class WorkConnection {
   handOver(isRunning: (id: number) => boolean): Handover {
     return {
       addresses: [...new Set([this.#address, ...this.#cluster.brokers.map(({ address }) => address)])],
+      recipient: this.#cluster.anyBroker,
       jobs: this.#jobs.unsettledOrdered.filter(({ id }) => isRunning(id)),
       nextOpen: (claims) => ({ ...this.#open, concurrency: 0, streamNumber: ++this.#streams, claims })
     }
@@ -149,15 +150,15 @@ export class WorkConnection {
 
   async #connect(): Promise<void> {
     try {
-      const address = await this.#lifetime.within(this.#chooseBroker())
-      if (this.#reconnects && this.#lifetime.endError === undefined) this.#openStream(address)
+      const broker = await this.#lifetime.within(this.#chooseBroker())
+      if (this.#reconnects && this.#lifetime.endError === undefined) this.#openStream(broker)
     } catch (error) {
       if (this.#lifetime.endError === undefined) this.#retryOrFail(error)
     }
   }
 
   /** Prefers the leader of a random partition, which spreads the workers and saves a hop between brokers. */
-  async #chooseBroker(): Promise<string> {
+  async #chooseBroker(): Promise<NodeTarget> {
     const cluster = this.#cluster
     const pick = <T>(items: readonly T[]) =>
       items.length === 0 ? undefined : items[cluster.ports.random.below(items.length)]
@@ -168,11 +169,12 @@ export class WorkConnection {
     const leader = pick(topics[0]?.partitions ?? [])?.leader
     const broker = others.find(({ id }) => id === leader) ?? pick(others) ?? pick(brokers)
     if (broker === undefined) throw weirError('NETWORK_EXCEPTION', 'the cluster has no brokers')
-    return broker.address
+    return nodeTarget('broker', broker)
   }
 
-  #openStream(address: string): void {
-    const stream = this.#cluster.peer(address).open(methods.queues.work)
+  #openStream(broker: NodeTarget): void {
+    const { address } = broker
+    const stream = this.#cluster.openAt(broker, methods.queues.work)
     this.#stream = stream
     this.#address = address
     this.#unanswered = 0
@@ -266,9 +268,13 @@ export class WorkConnection {
     this.#lifetime.after(backoffMs(backoff, this.#failures++, random), () => void this.#connect())
   }
 
-  /** A token function that has worked before may be late with the next token. Other credentials never change. */
+  /**
+   * A token function that has worked before may be late with the next token. Other credentials never change. The
+   * worker's own cluster may return to an address that another one has taken.
+   */
   #isTemporary(error: unknown): error is WeirError {
     if (!(error instanceof WeirError)) return false
+    if (error.code === ErrorCode.INCONSISTENT_CLUSTER_ID) return true
     const awaitsToken = this.#hasJoined && this.#cluster.renewsToken
     return isTemporaryRefusal(error.code) || (awaitsToken && error.code === ErrorCode.SASL_AUTHENTICATION_FAILED)
   }

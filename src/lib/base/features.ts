@@ -79,6 +79,8 @@ export const FEATURE_LEVELS = {
   /** A delivery state may have ranges whose due times have not been read. */
   unscannedRanges: 4,
 
+  /** A new cluster gets a `MetadataImage.clusterUuid`. */
+  clusterUuid: 5,
   /** A coordinator keeps a member that has detached from its stream until its session expires. */
   subscriberHandover: 5,
   /** A stored batch may have a timestamp outside ±(2^53−1). */

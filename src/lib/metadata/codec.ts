@@ -298,7 +298,12 @@ const acl: { readonly [Name in keyof Acl]: MetadataFieldCodec<Acl[Name]> } = {
 }
 
 const SCHEMAS: Schemas = {
-  clusterId: { number: 1, version: 0, level: 1, fields: { clusterId: text } },
+  clusterId: {
+    number: 1,
+    version: 0,
+    level: ({ clusterUuid }) => (clusterUuid === undefined ? 1 : 5),
+    fields: { clusterId: text, clusterUuid: extended(text) }
+  },
   featureLevel: { number: 17, version: 0, level: 2, fields: { level: supportedLevel } },
   topic: { number: 2, version: 0, level: 1, fields: { topicId, name: text } },
   partition: {

@@ -7,6 +7,7 @@ import { aclKey, type Acl } from './acl.ts'
 import { backupRecord } from './backup.ts'
 import { deletedNameRecords, withDeletedNames } from './deleted-topic-names.ts'
 import {
+  clusterIdRecord,
   NO_CONFIGS,
   brokerRecords,
   retainRecord,
@@ -98,6 +99,7 @@ export class MetadataDelta {
   readonly #quotas = new Map<string, Map<string, string>>()
   #clusterConfigs: Map<string, string> | undefined
   #clusterId: string
+  #clusterUuid: string | undefined
   #featureLevel: number
   #nextProducerId: number
   #schemaIdSkips: number | undefined
@@ -112,6 +114,7 @@ export class MetadataDelta {
     this.#remote = new RemoteDraft(base.remote)
     this.#backup = base.backup
     this.#clusterId = base.clusterId
+    this.#clusterUuid = base.clusterUuid
     this.#featureLevel = base.featureLevel
     this.#nextProducerId = base.nextProducerId
     this.#schemaIdSkips = base.schemaIdSkips
@@ -151,6 +154,7 @@ export class MetadataDelta {
       case 'clusterId':
         assert(this.#clusterId === '' || this.#clusterId === record.clusterId, 'the cluster id must not change')
         this.#clusterId = record.clusterId
+        this.#clusterUuid = record.clusterUuid
         return
       case 'featureLevel':
         this.#featureLevel = record.level
@@ -257,6 +261,7 @@ export class MetadataDelta {
     return {
       offset,
       clusterId: this.#clusterId,
+      ...(this.#clusterUuid !== undefined && { clusterUuid: this.#clusterUuid }),
       featureLevel: this.#featureLevel,
       brokers,
       topics,
@@ -612,7 +617,7 @@ function patched<K, V>(map: ReadonlyMap<K, V>, changes: ReadonlyMap<K, V | undef
 // ---- difference of two images ---------------------------------------------------------------------------
 
 function* difference(base: MetadataImage, next: MetadataImage): Generator<MetadataRecord> {
-  if (next.clusterId !== base.clusterId) yield { kind: 'clusterId', clusterId: next.clusterId }
+  if (next.clusterId !== base.clusterId || next.clusterUuid !== base.clusterUuid) yield clusterIdRecord(next)
   if (next.featureLevel !== base.featureLevel) yield { kind: 'featureLevel', level: next.featureLevel }
   if (next.nextProducerId !== base.nextProducerId) {
     yield { kind: 'producerIds', nextProducerId: next.nextProducerId }

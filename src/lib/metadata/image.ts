@@ -119,6 +119,11 @@ export interface MetadataImage {
   /** The metadata offset of the last record in the image, or -1 if the image is empty. */
   readonly offset: number
   readonly clusterId: string
+  /**
+   * Distinguishes this cluster from others with the same id, such as one that was restored from its backup. It never
+   * changes, so a cluster that was formed below feature level 5 has none.
+   */
+  readonly clusterUuid?: string
   /** The finalized feature level; see feature-level.ts. */
   readonly featureLevel: number
   readonly brokers: ReadonlyMap<number, BrokerImage>
@@ -277,7 +282,7 @@ function liveRecords(image: MetadataImage): MetadataRecord[] {
   // The image hash does not cover the deleted topic names, so it could not detect their loss at the end of a truncated
   // snapshot. Write them first, so that truncation always removes records that the hash covers.
   const records = [...deletedNameRecords(image.deletedTopicNames)]
-  if (image.clusterId !== '') records.push({ kind: 'clusterId', clusterId: image.clusterId })
+  if (image.clusterId !== '') records.push(clusterIdRecord(image))
   if (image.featureLevel > OLDEST_FEATURE_LEVEL) records.push({ kind: 'featureLevel', level: image.featureLevel })
   if (image.nextProducerId > 0) records.push({ kind: 'producerIds', nextProducerId: image.nextProducerId })
   if (image.schemaIdSkips !== undefined) records.push({ kind: 'schemaIdSkips', count: image.schemaIdSkips })
@@ -377,4 +382,8 @@ export function imageHash(image: MetadataImage): string {
 
 function sorted<K, V>(map: ReadonlyMap<K, V>, order: (a: K, b: K) => number): [K, V][] {
   return [...map].sort(([a], [b]) => order(a, b))
+}
+
+export function clusterIdRecord({ clusterId, clusterUuid }: MetadataImage): MetadataRecord {
+  return { kind: 'clusterId', clusterId, ...(clusterUuid !== undefined && { clusterUuid }) }
 }

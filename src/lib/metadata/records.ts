@@ -75,6 +75,7 @@ export type ConfigScope = 'topic' | 'broker'
 export interface ClusterIdRecord {
   readonly kind: 'clusterId'
   readonly clusterId: string
+  readonly clusterUuid?: string
 }
 
 /** Raises the finalized feature level; see feature-level.ts. A cluster at level 1 has no such record. */

@@ -1,5 +1,8 @@
 // Resolves host names for outgoing connections, and keeps each name's last good addresses for when DNS is slow or down.
 // A lookup outlives the connection attempt that started it, so a caller with a short deadline succeeds on a retry.
+//
+// libuv runs only two lookups at a time, and cannot cancel one. A name has at most one lookup in progress. Names whose
+// last lookup timed out take turns in one slot, so they do not delay the others.
 
 import dns, { type LookupAddress } from 'node:dns'
 
@@ -31,20 +34,22 @@ interface Host {
   latest: Resolution | undefined
   resolvedMs: number
   wasSlow: boolean
+  /** The addresses at which the wrong node has responded, the most recent one last. */
+  distrusted?: readonly string[]
   /** The result for all callers while a lookup is queued or running. */
   pending: Promise<Resolution> | undefined
-  /** The most recent lookup that went through the queue. */
+  /** The most recent lookup, other than the first. */
   lookup?: Promise<Resolution>
 }
 
 export class HostResolver {
   readonly #deps: HostResolverDependencies
   readonly #hosts = new Map<string, Host>()
-  /**
-   * Runs repeated lookups one at a time, because each blocks a thread of the pool that also runs fsync. It holds one
-   * lookup per name. A name's first lookup bypasses it, so that a dead name does not delay a new one.
-   */
-  #queue: Promise<unknown> = Promise.resolve()
+  /** Names that time out have their own queue, so that they do not delay those that resolve slowly. */
+  readonly #queues: Record<'slow' | 'failing', Promise<unknown>> = {
+    slow: Promise.resolve(),
+    failing: Promise.resolve()
+  }
 
   constructor(deps: HostResolverDependencies) {
     this.#deps = deps
@@ -67,11 +72,22 @@ export class HostResolver {
     return this.#hosts.get(name)?.lookup ?? resolution
   }
 
+  /** Moves `address` to the end of the addresses of `name`, because the wrong node has responded there. */
+  distrust(name: string, address: string): void {
+    const host = this.#hosts.get(name)
+    if (host?.latest === undefined) return
+    const { addresses } = host.latest
+    const others = (host.distrusted ?? []).filter(
+      (one) => one !== address && addresses.some((known) => known.address === one)
+    )
+    host.distrusted = [...others, address]
+    host.latest = { ...host.latest, addresses: trustedFirst(addresses, host) }
+  }
+
   #refresh(name: string, host: Host): Promise<Resolution> {
     const { timers } = this.#deps
     if (host.latest === undefined) return this.#lookUp(name, host)
-    const lookup = this.#queue.then(() => this.#lookUp(name, host))
-    this.#queue = host.lookup = lookup
+    const lookup = (host.lookup = host.wasSlow ? this.#enqueue(name, host) : this.#lookUp(name, host))
     const { addresses } = host.latest
     if (addresses.length === 0) return lookup
     if (host.wasSlow) return Promise.resolve({ addresses, isStale: true })
@@ -81,11 +97,18 @@ export class HostResolver {
     })
   }
 
+  #enqueue(name: string, host: Host): Promise<Resolution> {
+    const queue = host.latest?.error === undefined ? 'slow' : 'failing'
+    const lookup = this.#queues[queue].then(() => this.#lookUp(name, host))
+    this.#queues[queue] = lookup
+    return lookup
+  }
+
   async #lookUp(name: string, host: Host): Promise<Resolution> {
     const { clock } = this.#deps
     const startMs = clock.monotonicMs()
     const latest = await this.#deps.lookup(name).then(
-      (addresses) => ({ addresses, isStale: false }),
+      (addresses) => ({ addresses: trustedFirst(addresses, host), isStale: false }),
       (error: unknown) => ({ addresses: host.latest?.addresses ?? [], isStale: true, error: error as Error })
     )
     host.latest = latest
@@ -94,6 +117,10 @@ export class HostResolver {
     host.pending = undefined
     return latest
   }
+}
+
+function trustedFirst(addresses: readonly LookupAddress[], { distrusted = [] }: Host): readonly LookupAddress[] {
+  return addresses.toSorted((a, b) => distrusted.indexOf(a.address) - distrusted.indexOf(b.address))
 }
 
 /** The resolver that all connections of this thread share. It honors the hosts file and the search domains. */

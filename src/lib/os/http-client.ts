@@ -7,6 +7,7 @@ import https from 'node:https'
 import { createSecureContext, type SecureContext } from 'node:tls'
 
 import { weirError } from '../base/error-code.ts'
+import { hostLookup } from './host-lookup.ts'
 
 const SOCKETS_MAX = 16
 /** Less than the keep-alive timeout of common servers. */
@@ -38,7 +39,7 @@ export class HttpClient {
 
   /** Throws INVALID_CONFIG if the certificates cannot be loaded. */
   constructor(origin: string, tls: HttpTls) {
-    const options = { keepAlive: true, maxSockets: SOCKETS_MAX, timeout: IDLE_MS }
+    const options = { keepAlive: true, maxSockets: SOCKETS_MAX, timeout: IDLE_MS, lookup: hostLookup }
     this.#origin = origin
     this.#agent = origin.startsWith('https:')
       ? new https.Agent({ ...options, secureContext: loadSecureContext(tls) })

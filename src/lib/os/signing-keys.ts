@@ -7,6 +7,7 @@ import type { JSONWebKeySet, JWTVerifyGetKey } from 'jose'
 
 import { backoffMs } from '../base/retry.ts'
 import type { Clock, Logger } from '../ports.ts'
+import { fetchIfResolvable } from './host-lookup.ts'
 
 const TIMEOUT_MS = 5_000
 const BYTES_MAX = 1024 * 1024
@@ -107,7 +108,7 @@ async function readText(url: URL): Promise<string> {
 }
 
 async function download(url: URL, signal: AbortSignal): Promise<AsyncIterable<Uint8Array>> {
-  const { body, status } = await fetch(url, {
+  const { body, status } = await fetchIfResolvable(url, {
     signal,
     redirect: 'manual',
     headers: { accept: 'application/json, application/jwk-set+json' }

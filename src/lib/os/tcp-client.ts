@@ -1,12 +1,12 @@
 // Opens TCP and TLS connections to other systems. Connections between Weir's own nodes are opened in src/lib/rpc/dial.ts.
 
-import { connect, isIP, type LookupFunction, type Socket } from 'node:net'
+import { connect, isIP, type Socket } from 'node:net'
 import { connect as connectTls, type ConnectionOptions } from 'node:tls'
 
 import { bareHost, parseAddress } from '../base/address.ts'
 import { noop } from '../base/async.ts'
 import type { ClientTls, OutgoingConnection, OutgoingHandlers } from '../ports.ts'
-import { systemResolver } from './host-resolver.ts'
+import { hostLookup as lookup } from './host-lookup.ts'
 import { destroyOnUncaughtException } from './socket-guard.ts'
 
 /** The size of a socket's own buffer, which is that of a TLS record. */
@@ -61,14 +61,6 @@ function tlsOptions(host: string, { ca, cert, key, skipHostnameCheck }: ClientTl
     ...(skipHostnameCheck && { checkServerIdentity: () => undefined }),
     ...(isIP(host) === 0 && { servername: host })
   }
-}
-
-const lookup: LookupFunction = (host, { all }, respond) => {
-  void systemResolver.resolve(host).then(({ addresses, error }) => {
-    const [first] = addresses
-    if (first === undefined) return respond(error!, [])
-    return all === true ? respond(null, [...addresses]) : respond(null, first.address, first.family)
-  })
 }
 
 function reasonOf(error: NodeJS.ErrnoException & { readonly reason?: string }): string {

@@ -3,7 +3,7 @@
 // `serveThread`.
 
 import { constants, getPriority, platform, setPriority } from 'node:os'
-import { parentPort, Worker, workerData } from 'node:worker_threads'
+import { parentPort, Worker, workerData, type MessagePort } from 'node:worker_threads'
 
 import { DiskError } from '../ports.ts'
 
@@ -58,13 +58,14 @@ export class WorkerClient {
   #lastId = 0
   #exitError: Error | undefined
 
-  /** `module` is the `import.meta.url` of the module that calls `serveThread`. */
-  constructor(module: string) {
+  /** `module` is the `import.meta.url` of the module that calls `serveThread`. For `lookups`, see host-lookup.ts. */
+  constructor(module: string, lookups?: MessagePort) {
     // A worker inherits the options of `node`. Drop them if they include `--input-type` (used with `--eval`), because
     // that option prevents the worker from loading a file.
     const hasInputType = process.execArgv.some((option) => option.startsWith('--input-type'))
     this.#worker = new Worker(new URL(module), {
-      workerData: { serves: module },
+      workerData: { serves: module, weirLookups: lookups },
+      transferList: lookups === undefined ? [] : [lookups],
       ...(hasInputType && { execArgv: [] })
     })
     this.#worker.on('message', (reply: WorkerReply | WorkerProgress) => {

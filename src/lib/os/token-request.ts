@@ -1,5 +1,7 @@
 // Requests an OAuth 2.0 access token with the client credentials grant (RFC 6749, section 4.4).
 
+import { fetchIfResolvable } from './host-lookup.ts'
+
 const TIMEOUT_MS = 10_000
 const BYTES_MAX = 256 * 1024
 
@@ -18,7 +20,7 @@ export interface AccessToken {
 
 /** Does not follow redirects. Its errors never quote the response, which may contain a secret. */
 export async function requestToken({ url, clientId, clientSecret, scope }: TokenRequest): Promise<AccessToken> {
-  const { status, body } = await fetch(url, {
+  const { status, body } = await fetchIfResolvable(url, {
     method: 'POST',
     signal: AbortSignal.timeout(TIMEOUT_MS),
     redirect: 'manual',

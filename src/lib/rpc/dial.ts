@@ -12,7 +12,7 @@ import { checkServerCertificate } from '../os/certificate-identity.ts'
 import type { Certificates } from '../os/certificates.ts'
 import { destroyOnUncaughtException } from '../os/socket-guard.ts'
 import type { Socket } from '../os/sockets.ts'
-import { resolvingChannel, socketLookup } from './name-resolution.ts'
+import { distrustAddress, resolvingChannel, socketLookup } from './name-resolution.ts'
 
 /** The size of a socket's own read buffer. */
 const READ_BYTES = 256 * 1024
@@ -66,6 +66,14 @@ export function dialSocket(
     certificates === undefined
       ? connect(to, onReady)
       : connectTls({ ...to, ...tlsOptions(to.host, certificates) }, onReady)
+  // The certificate of another node fails the handshake, before the recipient can be checked.
+  if (certificates !== undefined) {
+    socket.once('connect', () => {
+      const { remoteAddress } = socket
+      const distrust = () => distrustAddress(address, remoteAddress)
+      socket.once('error', distrust).once('secureConnect', () => socket.off('error', distrust))
+    })
+  }
   // TLS sockets ignore the `noDelay` option, so disable Nagle's algorithm explicitly. Otherwise small writes would wait
   // up to 40 ms for a delayed TCP ACK.
   return socket.setNoDelay()

@@ -8,8 +8,10 @@ import { CallStream } from './call-stream.ts'
 import { dialSocket, type DialOptions } from './dial.ts'
 import { frameKind, OPEN_BYTES_MAX } from './direct-frames.ts'
 import { INFLIGHT_BYTES_MAX, DirectConnection } from './direct-connection.ts'
-import { statusFromText, streamErrorOfStatus } from './grpc-status.ts'
+import { isMisdirected, statusFromText, streamErrorOfStatus } from './grpc-status.ts'
 import { after } from './time.ts'
+import { distrustAddress } from './name-resolution.ts'
+import { withRecipient } from './recipient-codec.ts'
 
 export interface DirectStreamOptions extends Pick<DialOptions, 'certificates'> {
   /** The value of the `authorization` header. */
@@ -31,13 +33,15 @@ export interface DirectStream<Req, Res> {
   close(reason: string): void
 }
 
-function openingText(path: string, address: string, authorization: string | undefined): string {
-  return [path, address, ...(authorization === undefined ? [] : [authorization])].join(' ')
+type Target = Pick<Method<never, never>, 'path' | 'recipient'>
+
+function openingText({ path, recipient }: Target, address: string, authorization: string | undefined): string {
+  return [path, withRecipient(address, recipient), ...(authorization === undefined ? [] : [authorization])].join(' ')
 }
 
-/** True if the path, address and credentials fit in the first frame. Long credentials, including most JWTs, do not. */
-export function fitsFirstFrame(path: string, address: string, authorization: string | undefined): boolean {
-  return Buffer.byteLength(openingText(path, address, authorization)) <= OPEN_BYTES_MAX
+/** True if the first frame has room for the credentials. Long ones, including most JWTs, do not fit. */
+export function fitsFirstFrame(method: Target, address: string, authorization: string | undefined): boolean {
+  return Buffer.byteLength(openingText(method, address, authorization)) <= OPEN_BYTES_MAX
 }
 
 /** Opens a stream on a new direct connection. `address` must be valid. */
@@ -87,6 +91,7 @@ export function openDirect<Req, Res>(
       failure: (bytes) => {
         const failure = statusFromText(bytes.toString())
         if (failure.code === status.UNIMPLEMENTED) options.onUnsupported('rejected')
+        if (isMisdirected(failure)) distrustAddress(address, socket.remoteAddress)
         stream.closed(streamErrorOfStatus(failure, path))
         connection.end()
       },
@@ -97,7 +102,7 @@ export function openDirect<Req, Res>(
         stream.closed(new NetworkError('UNAVAILABLE', `${path}: ${address}: ${reason}`))
       }
     },
-    openingText(path, address, options.authorization)
+    openingText(method, address, options.authorization)
   )
   const stream = new CallStream<Req, Res>(
     {

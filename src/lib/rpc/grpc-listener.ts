@@ -19,7 +19,7 @@ import { isRecordsMethod } from '../base/records-service.ts'
 import { certificateUser } from '../os/certificate-identity.ts'
 import { listenForSockets, type SocketListener } from '../os/sockets.ts'
 import type { ErrorBoundary } from '../error-boundary.ts'
-import type { Handler, Listener, Method, Ports, Timer } from '../ports.ts'
+import type { Handler, Listener, Method, NodeIdentity, Ports, Timer } from '../ports.ts'
 import { http2ServerOf, interceptStatus, internalsOf, sendWithoutCopy } from './call-internals.ts'
 import { asBuffer } from './call-stream.ts'
 import { ConnectionLimits, type LimitedConnection, type ListenerLimits } from './connection-limits.ts'
@@ -30,6 +30,7 @@ import { Http2Connections } from './http2-connections.ts'
 import { defaultDeadlineMs, IncomingCall, type CertificateIdentity } from './incoming-call.ts'
 import { IncomingStream, type StreamHandler } from './incoming-stream.ts'
 import { BULK_BYTES } from './message-parts.ts'
+import { checkRecipient, MISDIRECTED_PATH, rejectionOf } from './misdirected-calls.ts'
 import { limitPublicCall } from './public-calls.ts'
 import type { WithEncodedRecords } from './record-encoder.ts'
 import { sharedPort } from './shared-port.ts'
@@ -65,6 +66,7 @@ export interface ListenerOptions {
   readonly tls: ServerTls | undefined
   readonly limits: ListenerLimits
   readonly memory?: MemoryBudget | undefined
+  readonly identity?: (() => NodeIdentity) | undefined
 }
 
 /** Starts a gRPC server on `address`. Rejects with NetworkError if the address cannot be bound. */
@@ -74,7 +76,7 @@ export async function listenGrpc(
   options: ListenerOptions
 ): Promise<Listener> {
   const errors = new ErrorResponses(options.onInternalError)
-  const { tls } = options
+  const { identity, tls } = options
   const byPath = new Map(handlers.map((handler) => [handler.method.path, handler]))
   const connections = new ConnectionLimits(options.limits, tls)
   const decodeQueue = new DecodeQueue()
@@ -94,12 +96,14 @@ export async function listenGrpc(
     const isNew = server.register(path, noop, passThrough, passThrough, kind === 'unary' ? 'unary' : 'bidi')
     assert(isNew, `duplicate handler for ${path}`)
   }
+  server.register(MISDIRECTED_PATH, noop, passThrough, passThrough, 'bidi')
   const services = [...new Set(handlers.map(({ method }) => serviceOf(method.path)))]
   const setServing = addHealth(server, services)
   addReflection(server, [...services, HEALTH_SERVICE], errors)
   server.createConnectionInjector(ServerCredentials.createInsecure())
-  const http2Server = http2ServerOf(server).prependListener('stream', (_stream, headers) => {
+  const http2Server = http2ServerOf(server).prependListener('stream', (stream, headers) => {
     normalizeTimeout(headers, byPath.get(headers[':path'] ?? '')?.kind === 'unary')
+    if (identity !== undefined) checkRecipient(stream, headers, identity())
   })
   const http2 = new Http2Connections({ server: http2Server, limits: connections, memory: options.memory })
   const { maxMessageBytes, maxRequestBytes, direct } = options
@@ -115,6 +119,7 @@ export async function listenGrpc(
       connections,
       decodeQueue,
       memory: options.memory,
+      identity,
       onHttp2: (socket, boundary) => {
         http2.accept(socket, boundary)
       }
@@ -164,6 +169,10 @@ function interceptor(
   { decodeQueue, errors, options }: ListenerContext
 ): ServerInterceptor {
   return (method, call) => {
+    if (method.path === MISDIRECTED_PATH) {
+      const rejection = rejectionOf(call) ?? { code: status.UNIMPLEMENTED, details: `${method.path} is not a method` }
+      return new InterceptedCall(call, () => call.sendStatus(rejection))
+    }
     const handler = handlers.get(method.path)
     const connection = connections.find(call.getPeer())
     interceptStatus(call, withAcceptedEncodings)

@@ -1,9 +1,8 @@
 // Implements the Network port with gRPC.
 
 import { STORED_BATCH_BYTES_MAX } from '../base/size-limits.ts'
-import type { MemoryBudget } from '../base/memory/memory-budget.ts'
 import type { Certificates } from '../os/certificates.ts'
-import type { Handler, Network, Ports } from '../ports.ts'
+import type { Network, Ports } from '../ports.ts'
 import type { ListenerLimits } from './connection-limits.ts'
 import { GrpcPeer } from './grpc-peer.ts'
 import { directMethods, type DirectMethods } from './direct-methods.ts'
@@ -60,7 +59,7 @@ export function grpcNetwork(options: GrpcNetworkOptions = {}): Network {
   const onInternalError = options.onInternalError ?? (() => {})
   const { tls } = options
   return {
-    listen: async (address: string, handlers: readonly Handler[], memory?: MemoryBudget) => {
+    listen: async (address, handlers, memory, identity) => {
       // The server code is loaded on demand, so that clients start faster.
       const { listenGrpc } = await import('./grpc-listener.ts')
       return listenGrpc(address, handlers, {
@@ -70,6 +69,7 @@ export function grpcNetwork(options: GrpcNetworkOptions = {}): Network {
         direct,
         tls: tls?.accept,
         memory,
+        identity,
         limits: options.limits ?? NO_LIMITS
       })
     },

@@ -3,16 +3,25 @@
 import { Metadata, status, type Channel, type StatusObject } from '@grpc/grpc-js'
 
 import { assert } from '../base/assert.ts'
-import { NetworkError, type ForwardedCaller, type Method, type MessageStream, type Peer } from '../ports.ts'
-import { parseAddress } from '../base/address.ts'
+import {
+  NetworkError,
+  type ForwardedCaller,
+  type Method,
+  type MessageStream,
+  type Peer,
+  type Recipient
+} from '../ports.ts'
+import { bareHost, parseAddress } from '../base/address.ts'
 import { asBuffer, CallStream, type StreamTransport, type StreamCodec } from './call-stream.ts'
 import { dialChannel, type DialOptions } from './dial.ts'
 import type { DirectMethods } from './direct-methods.ts'
 import { fitsFirstFrame, openDirect } from './direct-stream.ts'
 import { writeForwardedCaller } from './forwarded-caller.ts'
-import { errorOfStatus, streamErrorOfStatus } from './grpc-status.ts'
+import { errorOfStatus, isMisdirected, streamErrorOfStatus } from './grpc-status.ts'
 import { runStepsYielding } from './steps.ts'
 import { after, deadlineIn } from './time.ts'
+import { distrustAddress } from './name-resolution.ts'
+import { writeRecipientHeaders } from './recipient-codec.ts'
 
 /** How long to wait for a peer to accept a stream. */
 const OPEN_TIMEOUT_MS = 10_000
@@ -32,7 +41,8 @@ export interface PeerOptions extends DialOptions {
 export class GrpcPeer implements Peer {
   readonly address: string
   readonly #options: PeerOptions
-  readonly #calls = new Set<ClientCall>()
+  /** The calls in progress, each with its channel. */
+  readonly #calls = new Map<ClientCall, Channel>()
   readonly #direct = new Set<{ close(reason: string): void }>()
   #channel: Channel | undefined
   #closed = false
@@ -68,7 +78,7 @@ export class GrpcPeer implements Peer {
       const call = this.#start(method.path, deadlineIn(timeoutMs))
       if (call instanceof NetworkError) return reject(call)
       let response: Buffer | undefined
-      const metadata = newMetadata(authorization)
+      const metadata = newMetadata(authorization, method.recipient)
       if (forwarded !== undefined) writeForwardedCaller(metadata, forwarded)
       call.start(metadata, {
         onReceiveMetadata: () => {},
@@ -78,7 +88,7 @@ export class GrpcPeer implements Peer {
           call.startRead()
         },
         onReceiveStatus: (callStatus) => {
-          this.#calls.delete(call)
+          this.#finish(call, callStatus)
           try {
             resolve(decodeResult(method, response, callStatus, forwarded !== undefined))
           } catch (error) {
@@ -105,7 +115,7 @@ export class GrpcPeer implements Peer {
       !this.#closed &&
       parseAddress(this.address) !== undefined &&
       !this.#grpcOnlyPaths.has(method.path) &&
-      fitsFirstFrame(method.path, this.address, authorization)
+      fitsFirstFrame(method, this.address, authorization)
     if (mayBeDirect && this.#options.direct.has(method.path)) return this.#openDirect(method, authorization)
     this.#needsHttp2 = false
     const call = this.#start(method.path, Infinity)
@@ -114,14 +124,14 @@ export class GrpcPeer implements Peer {
     const cancelOpenTimeout = after(OPEN_TIMEOUT_MS, () => {
       call.cancelWithStatus(status.UNAVAILABLE, `${this.address} did not respond within ${OPEN_TIMEOUT_MS} ms`)
     })
-    call.start(newMetadata(authorization), {
+    call.start(newMetadata(authorization, method.recipient), {
       onReceiveMetadata: cancelOpenTimeout,
       onReceiveMessage: (message: Buffer) => {
         stream.received(message)
       },
       onReceiveStatus: (callStatus) => {
         cancelOpenTimeout()
-        this.#calls.delete(call)
+        this.#finish(call, callStatus)
         if (callStatus.code !== status.OK) return stream.closed(streamErrorOfStatus(callStatus, method.path))
         stream.peerEnded()
         stream.closed(undefined)
@@ -162,7 +172,7 @@ export class GrpcPeer implements Peer {
     if (this.#closed) return
     this.#closed = true
     const reason = `the connection to ${this.address} was closed locally`
-    for (const call of this.#calls) call.cancelWithStatus(status.UNAVAILABLE, reason)
+    for (const call of this.#calls.keys()) call.cancelWithStatus(status.UNAVAILABLE, reason)
     for (const direct of this.#direct) direct.close(reason)
     this.#channel?.close()
   }
@@ -175,14 +185,27 @@ export class GrpcPeer implements Peer {
     }
     this.#channel ??= openChannel(this.address, this.#options)
     const call = this.#channel.createCall(path, deadline, null, null, null)
-    this.#calls.add(call)
+    this.#calls.set(call, this.#channel)
     return call
+  }
+
+  /** After a misdirected call, the next call opens a new channel, which resolves the name again. */
+  #finish(call: ClientCall, callStatus: StatusObject): void {
+    const channel = this.#calls.get(call)
+    this.#calls.delete(call)
+    if (!isMisdirected(callStatus) || channel !== this.#channel) return
+    const peer = call.getPeer()
+    distrustAddress(this.address, bareHost(peer.slice(0, peer.lastIndexOf(':'))))
+    this.#channel = undefined
+    // The calls that the node has accepted can finish.
+    channel?.close()
   }
 }
 
-function newMetadata(authorization: string | undefined): Metadata {
+function newMetadata(authorization: string | undefined, recipient: Recipient | undefined): Metadata {
   const metadata = new Metadata()
   if (authorization !== undefined) metadata.set('authorization', authorization)
+  if (recipient !== undefined) writeRecipientHeaders(metadata, recipient)
   return metadata
 }
 

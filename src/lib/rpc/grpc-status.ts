@@ -16,9 +16,12 @@ import {
 import { isRecordsMethod } from '../base/records-service.ts'
 import { NetworkError } from '../ports.ts'
 import { DETAILS_TRAILER, encodeErrorDetails } from './error-details.ts'
+import { misdirectedError, type Mismatch } from './recipient.ts'
 
 /** The trailer that contains a Fault as JSON, restricted to printable ASCII. */
 const TRAILER = 'weir-error'
+/** The trailer that marks a call as misdirected. It says whether the `cluster` or only the `node` is wrong. */
+const MISMATCH_TRAILER = 'weir-mismatch'
 /** Longer messages are truncated to this many UTF-16 code units, because peers limit the size of headers. */
 const TEXT_MAX = 1000
 /** A `Records` status has its text three times, and nginx accepts only 4 KiB of headers by default. */
@@ -145,15 +148,17 @@ export type PartialStatus = Pick<StatusObject, 'code' | 'details'> & Partial<Sta
 
 /** Encodes a status as text, for direct connections, which have no headers. */
 export function statusToText({ code, details, metadata }: PartialStatus): string {
-  return JSON.stringify({ code, details: statusDetails(details), trailer: metadata?.get(TRAILER)[0] })
+  const [trailer, mismatch] = [TRAILER, MISMATCH_TRAILER].map((name) => metadata?.get(name)[0])
+  return JSON.stringify({ code, details: statusDetails(details), trailer, mismatch })
 }
 
 /** The inverse of `statusToText`. Any other text becomes the details of an UNKNOWN status. */
 export function statusFromText(text: string): StatusObject {
-  const { code, details, trailer } = parseObject(text) ?? {}
+  const { code, details, mismatch, trailer } = parseObject(text) ?? {}
   const known = Object.values(status).find((value): value is status => value === code)
   const metadata = new Metadata()
   if (typeof trailer === 'string') metadata.set(TRAILER, trailer)
+  if (mismatch === 'cluster' || mismatch === 'node') metadata.set(MISMATCH_TRAILER, mismatch)
   return { code: known ?? status.UNKNOWN, details: typeof details === 'string' ? details : text, metadata }
 }
 
@@ -193,8 +198,22 @@ export function statusOfFault(fault: Fault, path = ''): StatusObject {
   return { code: STATUS_BY_NAME[errorName(fault.code)] ?? status.INTERNAL, details: sent.message, metadata }
 }
 
+/** Returns the status with which a server rejects a call to `path` that is meant for another node. */
+export function statusOfMismatch({ isOtherCluster, reason }: Mismatch, path: string): StatusObject {
+  const rejection = statusOfFault({ code: ErrorCode.NETWORK_EXCEPTION, message: reason }, path)
+  rejection.metadata.set(MISMATCH_TRAILER, isOtherCluster ? 'cluster' : 'node')
+  return rejection
+}
+
+export function isMisdirected({ metadata }: StatusObject): boolean {
+  return metadata.get(MISMATCH_TRAILER).length > 0
+}
+
 /** Returns the client-side error for a call to `path` that failed with the status `from`. */
 export function errorOfStatus(from: StatusObject, path: string): WeirError | NetworkError {
+  const [mismatch] = from.metadata.get(MISMATCH_TRAILER)
+  if (mismatch !== undefined)
+    return misdirectedError(path, { isOtherCluster: mismatch === 'cluster', reason: from.details })
   const [trailer] = from.metadata.get(TRAILER)
   const fault = typeof trailer === 'string' ? parseFault(trailer) : undefined
   if (fault !== undefined) return new WeirError(fault)

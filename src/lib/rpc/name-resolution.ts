@@ -12,7 +12,7 @@ import {
   type ChannelOptions
 } from '@grpc/grpc-js'
 
-import { parseAddress } from '../base/address.ts'
+import { hostOf, parseAddress } from '../base/address.ts'
 import { noop } from '../base/async.ts'
 import { systemResolver, type Resolution } from '../os/host-resolver.ts'
 import type { LookupFunction, Socket } from '../os/sockets.ts'
@@ -47,6 +47,11 @@ function watchHost(
     isStopped = true
     cancelTimer()
   }
+}
+
+/** Makes later connections to `address` (host:port) try `ip` last, because the wrong node has responded there. */
+export function distrustAddress(address: string, ip: string | undefined): void {
+  if (ip !== undefined) systemResolver.distrust(hostOf(address), ip)
 }
 
 /** Returns the `lookup` option for a socket. The socket is destroyed if it turns out to use an outdated address. */

@@ -7,7 +7,7 @@ import type { ErrorBoundary } from '../error-boundary.ts'
 import { onBorrowedData } from '../os/socket-reads.ts'
 import type { Socket, SocketListener } from '../os/sockets.ts'
 import { verifiedName, verifiedNames } from '../os/tls-server.ts'
-import type { Handler } from '../ports.ts'
+import type { Handler, NodeIdentity } from '../ports.ts'
 import { peerOf, type ConnectionLimits } from './connection-limits.ts'
 import { isNodeMethod, type DecodeQueue } from './decode-queue.ts'
 import { IncomingCall } from './incoming-call.ts'
@@ -17,8 +17,10 @@ import type { DirectMethods } from './direct-methods.ts'
 import { INFLIGHT_BYTES_MAX, DirectConnection } from './direct-connection.ts'
 import type { ErrorResponses } from './call-errors.ts'
 import { nodeOf, type ServerTls } from './node-certificate.ts'
-import { statusToText, type PartialStatus } from './grpc-status.ts'
+import { statusOfMismatch, statusToText, type PartialStatus } from './grpc-status.ts'
 import { methods } from './protos.ts'
+import { splitRecipient } from './recipient-codec.ts'
+import { findMismatch } from './recipient.ts'
 
 /** How long a client may take to send its first byte. */
 const FIRST_BYTE_MS = 10_000
@@ -36,6 +38,7 @@ export interface SharedPortDependencies {
   readonly connections: ConnectionLimits
   readonly decodeQueue: DecodeQueue
   readonly memory: MemoryBudget | undefined
+  readonly identity: (() => NodeIdentity) | undefined
   /** Receives every connection that is not a direct connection. */
   readonly onHttp2: (socket: Socket, boundary: ErrorBoundary) => void
 }
@@ -111,7 +114,7 @@ function reject(connection: DirectConnection, rejection: PartialStatus): void {
 
 /**
  * Starts the stream requested by a first frame, or rejects it and returns undefined. `text` contains the method path,
- * the address that the client connected to, and optionally the value of the `authorization` header.
+ * the address that the client connected to with the recipient, and optionally the value of the `authorization` header.
  */
 function open(
   text: string,
@@ -120,7 +123,13 @@ function open(
   deps: SharedPortDependencies
 ): IncomingStream | undefined {
   const { maxMessageBytes, direct, errors, handlers } = deps
-  const [path = '', dialled = '', ...authorization] = text.split(' ')
+  const [path = '', target = '', ...authorization] = text.split(' ')
+  const { address: dialled, recipient } = splitRecipient(target)
+  const mismatch = deps.identity && findMismatch(recipient, deps.identity())
+  if (mismatch !== undefined) {
+    reject(connection, statusOfMismatch(mismatch, path))
+    return undefined
+  }
   const handler = handlers.get(path)
   const encode = direct.get(path)
   if (handler?.kind !== 'stream' || encode === undefined) {

@@ -309,6 +309,20 @@ export const SWARM_MUTANTS: readonly Mutant[] = [
     ]
   },
   {
+    id: 760,
+    title: 'a node accepts calls that are meant for another node',
+    breaks: 'the cluster and its clients recover from swapped addresses',
+    tool: 'swarm',
+    budget: 20,
+    edits: [
+      {
+        file: 'src/lib/rpc/recipient.ts',
+        find: 'if (node && node !== own.node &&',
+        replace: 'if (node && node === own.clusterId &&'
+      }
+    ]
+  },
+  {
     id: 680,
     title: 'a zero-copy read includes aborted batches, whose transactions are then not listed',
     breaks: 'read_committed consumers see no aborted records',

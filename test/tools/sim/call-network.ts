@@ -1,6 +1,6 @@
 // The interfaces through which peers, calls and streams use the simulated network.
 
-import type { Handler, MessageStream, Method, Random, Tcp } from '../../../src/lib/ports.ts'
+import type { Handler, MessageStream, Method, NodeIdentity, Random, Tcp } from '../../../src/lib/ports.ts'
 import type { Connection, ConnectionEnd, Exchange } from './connection.ts'
 import type { ProcessLifetime } from './process-lifetime.ts'
 import type { Links } from './links.ts'
@@ -17,6 +17,7 @@ export interface Service {
   readonly handlers: ReadonlyMap<string, Handler>
   /** The connection callback of a plain TCP listener. Such a listener has no `handlers`. */
   readonly accept?: Parameters<Tcp['listen']>[1]
+  readonly identity?: (() => NodeIdentity) | undefined
   accepting: boolean
   /** The number of open calls and streams. */
   running: number
@@ -35,6 +36,8 @@ export interface CallNetwork {
   readonly onPayload: ((path: string, bytes: number) => void) | undefined
   /** Called when a stream message arrives. If it returns true, the message is dropped. */
   readonly loses: ((host: string, path: string) => boolean) | undefined
+  /** Returns the address that a new connection to `address` leads to. */
+  resolve(address: string): string
   hostOf(address: string): string
   service(address: string): Service | undefined
   /** Returns true if the host is powered off and therefore does not respond. */

@@ -10,6 +10,7 @@ import {
   type StreamHandlers
 } from '../../../src/lib/ports.ts'
 import { crc32c } from '../../../src/lib/records/crc32c.ts'
+import { findMismatch, misdirectedError, mismatchOf } from '../../../src/lib/rpc/recipient.ts'
 import type { Connection, ConnectionEnd, Exchange } from './connection.ts'
 import type { AnyMethod, AnyStream, CallNetwork, CallingPeer, Service, PendingExchange } from './call-network.ts'
 
@@ -74,6 +75,16 @@ class SimCaller implements Caller {
   }
 }
 
+function findMisdirection({ path, recipient }: AnyMethod, { identity }: Service): NetworkError | undefined {
+  const mismatch = recipient && identity && findMismatch(recipient, identity())
+  return mismatch && misdirectedError(path, mismatch)
+}
+
+/** Closes a connection that leads to the wrong node, so that the next call resolves the name again. */
+function leave(connection: Connection): void {
+  connection.close(connection.client, 'the connection leads to the wrong node')
+}
+
 // ---- unary ------------------------------------------------------------------------------------------------
 
 export function startCall(
@@ -123,6 +134,7 @@ export function startCall(
                 if (error !== undefined) reject(error)
                 else resolve(method.decodeResponse(response!))
               })
+              if (error instanceof NetworkError && mismatchOf(error) !== undefined) leave(over)
             })
           },
           digest(bytes)
@@ -198,6 +210,8 @@ class IncomingCall implements Exchange {
     this.#service.running++
     server.exchanges.add(this)
     if (!this.#service.accepting) return respond(new NetworkError('UNAVAILABLE', `${from.dialled} is shutting down`))
+    const misdirection = findMisdirection(this.#method, this.#service)
+    if (misdirection !== undefined) return respond(misdirection)
     if (handler?.kind !== 'unary') return respond(weirError('UNSUPPORTED_VERSION', `${path} is not served`))
     const caller = new SimCaller(from.peer, from.dialled, from.timeoutMs, (abort) => {
       this.#network.world.after(
@@ -284,6 +298,15 @@ function accept(
   }
   if (!service.accepting) {
     server.abandon(new NetworkError('UNAVAILABLE', `${service.address} is shutting down`))
+    return
+  }
+  const misdirection = findMisdirection(client.method, service)
+  if (misdirection !== undefined) {
+    connection.send(connection.server, 'refuse', path, () => {
+      client.closed(misdirection)
+      leave(connection)
+    })
+    server.closed(misdirection)
     return
   }
   if (handler?.kind !== 'stream') {

@@ -32,6 +32,8 @@ export class SimNetwork implements CallNetwork, ConnectionNetwork {
   readonly #services = new Map<string, Service>()
   readonly #connections = new Set<Connection>()
   readonly #hostOf = new Map<string, string>()
+  /** The pairs of addresses that DNS has not caught up with. */
+  readonly #swaps = new Set<readonly [string, string]>()
   readonly #off = new Set<string>()
 
   constructor(world: World) {
@@ -54,8 +56,8 @@ export class SimNetwork implements CallNetwork, ConnectionNetwork {
   /** Returns the `Network` port for one process on `host`. */
   port(host: string, lifetime: ProcessLifetime): Network {
     return {
-      listen: async (address, handlers, memory) => ({
-        ...(await this.listen(host, lifetime, { address, handlers: withMemory(handlers, memory) })),
+      listen: async (address, handlers, memory, identity) => ({
+        ...(await this.listen(host, lifetime, { address, handlers: withMemory(handlers, memory), identity })),
         setServing: () => {
           /* The simulator has no gRPC health checks. */
         }
@@ -69,6 +71,9 @@ export class SimNetwork implements CallNetwork, ConnectionNetwork {
     this.#hostOf.set(address, host)
   }
 
+  resolve(address: string): string {
+    return [...this.#swaps].reduce((at, [a, b]) => (at === a ? b : at === b ? a : at), address)
+  }
   hostOf(address: string): string {
     return this.#hostOf.get(address) ?? address
   }
@@ -125,6 +130,20 @@ export class SimNetwork implements CallNetwork, ConnectionNetwork {
     }
   }
 
+  /**
+   * Resets every connection of two hosts, and leads new connections to either address to the other one. Returns a
+   * function that updates DNS.
+   */
+  swapAddresses(a: string, b: string): () => void {
+    const swap = [a, b] as const
+    const hosts = swap.map((address) => this.hostOf(address))
+    this.#swaps.add(swap)
+    for (const connection of [...this.#connections]) {
+      if (hosts.includes(connection.client.host) || hosts.includes(connection.server.host)) connection.reset()
+    }
+    return () => this.#swaps.delete(swap)
+  }
+
   /** Resets every connection between two hosts. */
   reset(a: string, b: string): void {
     for (const connection of [...this.#connections]) {
@@ -154,15 +173,17 @@ export class SimNetwork implements CallNetwork, ConnectionNetwork {
       readonly address: string
       readonly handlers?: readonly Handler[]
       readonly accept?: Service['accept']
+      readonly identity?: Service['identity']
     }
   ): Promise<{ readonly address: string; close(graceMs?: number): Promise<void> }> {
-    const { accept, address, handlers = [] } = on
+    const { accept, address, handlers = [], identity } = on
     if (this.#services.has(address)) return Promise.reject(new NetworkError('EADDRINUSE', `${address} is in use`))
     this.#hostOf.set(address, host)
     const service: Service = {
       host,
       address,
       lifetime,
+      identity,
       accepting: true,
       running: 0,
       connections: new Set(),

@@ -31,7 +31,8 @@ function sendSyn(
 ): void {
   const { address, host, lifetime } = attempt
   const { world, links } = network
-  const to = network.hostOf(address)
+  const resolved = network.resolve(address)
+  const to = network.hostOf(resolved)
   const roundTripMs = links.latency(host, to) + links.latency(to, host)
   world.after(
     roundTripMs,
@@ -46,7 +47,7 @@ function sendSyn(
         })
         return
       }
-      done(network.service(address) ?? `connection refused by ${address}`)
+      done(network.service(resolved) ?? `connection refused by ${address}`)
     },
     address
   )

@@ -11,6 +11,7 @@ import {
   type ObjectStoreLocation,
   type StoredObject
 } from '../../ports.ts'
+import { hostLookup } from '../host-lookup.ts'
 import { asStoreError } from './s3-errors.ts'
 import { editing, Fallbacks, removeTelemetry, useContentMd5 } from './s3-options.ts'
 import {
@@ -27,7 +28,7 @@ import { checkedKey, checkedSize, chunksOf, type GetRequest, type PutRequest, ty
 
 const DEFAULT_REGION = 'us-east-1'
 /** An idle connection closes after `timeout`, also that of a replaced client. */
-const AGENT = { keepAlive: true, maxSockets: 128, timeout: 5_000 }
+const AGENT = { keepAlive: true, maxSockets: 128, timeout: 5_000, lookup: hostLookup }
 /** Less does not count as progress, so that a server cannot hold a request forever by sending single bytes. */
 const CHUNK_BYTES = 64 * 1024
 const PARALLEL_DELETES = 8

@@ -3,6 +3,7 @@
 
 import { noop } from '../../base/async.ts'
 import { ObjectStoreError, type ObjectStore, type ObjectStoreLocation } from '../../ports.ts'
+import { serveLookups } from '../host-lookup.ts'
 import { WorkerClient } from '../thread.ts'
 import type { StoreCalls } from './store-calls.ts'
 import type { StoreReply } from './store-thread.ts'
@@ -86,7 +87,7 @@ class StoreThread {
     if (this.#requests.size >= PENDING_REQUESTS_MAX || (bytes > 0 && this.#bytes >= PENDING_BYTES_MAX))
       throw new ObjectStoreError('unavailable', `${this.#requests.size} earlier requests have not finished`)
     if (this.#worker?.hasExited !== false)
-      this.#worker = new WorkerClient(new URL('./store-thread.js', import.meta.url).href)
+      this.#worker = new WorkerClient(new URL('./store-thread.js', import.meta.url).href, serveLookups())
     const pending = { onProgress }
     // A directory serves one call at a time, so the progress of one also brings the others closer.
     const report = isDirectory(this.#location) ? () => this.#requests.forEach((one) => one.onProgress()) : onProgress

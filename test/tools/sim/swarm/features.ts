@@ -40,6 +40,7 @@ export const FEATURES = [
   'restore',
   'queues',
   'disk faults',
+  'swapped addresses',
   'shared hosts',
   'mirrors',
   'tiering',

@@ -29,6 +29,7 @@ import { Operator } from './operator.ts'
 import { keepReplicaAway, runOutage } from './outage.ts'
 import { Prober } from './prober.ts'
 import { consumeAlone, consumeInGroup, copyExactlyOnce, produceRecords } from './sdk-programs.ts'
+import { swapAddresses } from './swapped-addresses.ts'
 import { CODEC_NAMES, drawSwarmPlan } from './swarm-plan.ts'
 import { createSwarm, type Swarm } from './swarm.ts'
 import { publishRecords } from './thin/publisher.ts'
@@ -150,6 +151,7 @@ async function runPhases(source: CheckedCluster, nemesis: Nemesis, onRecovered: 
   if (script.take('outage 0')) await runOutage(swarm, prober, script.randomFor('outage'))
   if (swarm.has('absent replica')) start('absence', () => keepReplicaAway(swarm, script.randomFor('absence')))
   const { losses } = checkers.replication
+  if (swarm.has('swapped addresses')) void swapAddresses(swarm, nemesis)
   await nemesis.run(losses)
   nemesis.heal()
   // Without checksums the damage may be permanent.

@@ -209,7 +209,7 @@ export function samplesFor(random: () => number) {
   })
   const intent = () => maybe({ intent: oneOf({ drain: 0, decommission: 1, standby: 2 }) })
   const bodies: Bodies = {
-    clusterId: () => ({ clusterId: text() }),
+    clusterId: () => ({ clusterId: text(), ...maybe({ clusterUuid: text() }) }),
     featureLevel: () => ({ level: 1 + below(NEWEST_FEATURE_LEVEL) }),
     topic: () => ({ topicId: text(), name: text() }),
     partition: () => ({

@@ -14,7 +14,9 @@ export interface DescribeClusterResponse {
   'controllers'?: (_weir_v1_ControllerDescription)[];
   'health'?: (_weir_v1_ClusterHealth | null);
   'featureLevel'?: (number);
+  'clusterUuid'?: (string);
   '_featureLevel'?: "featureLevel";
+  '_clusterUuid'?: "clusterUuid";
 }
 
 export interface DescribeClusterResponse__Output {
@@ -26,5 +28,7 @@ export interface DescribeClusterResponse__Output {
   'controllers': (_weir_v1_ControllerDescription__Output)[];
   'health': (_weir_v1_ClusterHealth__Output | null);
   'featureLevel'?: (number);
+  'clusterUuid'?: (string);
   '_featureLevel'?: "featureLevel";
+  '_clusterUuid'?: "clusterUuid";
 }

@@ -12,7 +12,9 @@ export interface GetMetadataResponse {
   'brokers'?: (_weir_v1_BrokerAddress)[];
   'topics'?: (_weir_v1_TopicMetadata)[];
   'connection'?: (_weir_v1_ConnectionDescription | null);
+  'clusterUuid'?: (string);
   '_connection'?: "connection";
+  '_clusterUuid'?: "clusterUuid";
 }
 
 export interface GetMetadataResponse__Output {
@@ -22,5 +24,7 @@ export interface GetMetadataResponse__Output {
   'brokers': (_weir_v1_BrokerAddress__Output)[];
   'topics': (_weir_v1_TopicMetadata__Output)[];
   'connection'?: (_weir_v1_ConnectionDescription__Output | null);
+  'clusterUuid'?: (string);
   '_connection'?: "connection";
+  '_clusterUuid'?: "clusterUuid";
 }
