@@ -4,6 +4,7 @@
 import { isActive, type MetadataImage, type PartitionImage, type TopicImage } from '../../src/lib/metadata/image.ts'
 import { moveKey, queuedMoveOf } from '../../src/lib/metadata/move-queue.ts'
 import {
+  awaitedTargets,
   copyingReplicas,
   isReassigning,
   newReplicas,
@@ -145,7 +146,10 @@ export class MoveTracker {
         message: 'the partition has no leader to copy from; start the brokers of its replicas'
       }
     }
-    for (const id of targetReplicas(state).filter((target) => !state.isr.includes(target))) {
+    const isOutOfSync = (id: number) => !state.isr.includes(id)
+    const awaited = awaitedTargets(state).filter(isOutOfSync)
+    // A move that remains although it awaits no replica needs one of the others.
+    for (const id of awaited.length > 0 ? awaited : targetReplicas(state).filter(isOutOfSync)) {
       const broker = image.brokers.get(id)
       const condition = broker === undefined ? 'not registered' : broker.fenced ? 'fenced' : 'draining'
       if (!isActive(broker)) {

@@ -76,7 +76,8 @@ export function alterPartition(
     }
     if (invalid !== undefined) return { topicId, partition, fault: invalid, image: undefined }
     const recovered = old.leaderRecovering ? { leaderRecovering: false } : {}
-    const completed = isReassigning(old) ? completeReassignment({ ...old, isr }) : undefined
+    const { minIsr } = elector.factsOf(topicId, partition)
+    const completed = isReassigning(old) ? completeReassignment({ ...old, isr }, minIsr) : undefined
     const cleared = proposal.clearsEligible === true && tracksEligibility(image) ? { eligible: [] } : {}
     const change = { isr, ...recovered, ...completed, ...cleared }
     const decided = elector.decide(topic, partition, { kind: 'alter', change, renewsEpoch: proposal.renewsEpoch })

@@ -53,7 +53,7 @@ export function startQueuedMoves(
     if (old.leader === -1 || !hasSlot(sending, old.leader)) continue
     const targets = replicas.filter((id) => !old.replicas.includes(id))
     if (!targets.every((id) => hasSlot(receiving, id) && canReceive(id))) continue
-    const change = startReassignment(image, old, replicas)
+    const change = startReassignment(elector.factsOf(topicId, partition), old, replicas)
     if (!change.ok) continue
     occupy(old.leader, targets)
     records.push(...elector.decide(topic, partition, { kind: 'alter', change: change.value }).records)

@@ -15,7 +15,9 @@ import {
 } from '../../src/lib/metadata/image.ts'
 import { queuedMoveOf } from '../../src/lib/metadata/move-queue.ts'
 import {
+  awaitedTargets,
   isReassigning,
+  newReplicas,
   reassignedLists,
   targetReplicas,
   originalReplicas
@@ -25,6 +27,7 @@ import { unfencedIn } from './election.ts'
 import { completeReplicas } from './eligibility.ts'
 import type { ListChange } from './leaders/decide-partition.ts'
 import type { Elector } from './leaders/elector.ts'
+import type { PartitionFacts } from './leaders/facts.ts'
 import { accept, type CommandResult } from './command-result.ts'
 import { replicasFault } from './placement.ts'
 
@@ -117,7 +120,7 @@ export function startMove(
   partition: number,
   target: readonly number[]
 ): Result<readonly MetadataRecord[]> {
-  const change = startReassignment(image, topic.partitions[partition]!, target)
+  const change = startReassignment(elector.factsOf(topic.id, partition), topic.partitions[partition]!, target)
   if (!change.ok) return change
   if (Object.keys(change.value).length > 0)
     return ok(elector.decide(topic, partition, { kind: 'alter', change: change.value }).records)
@@ -139,7 +142,7 @@ function cancelMove(
 
 /** Returns the change that starts a reassignment. It is empty if `target` already is the partition's target. */
 export function startReassignment(
-  image: MetadataImage,
+  { image, minIsr }: PartitionFacts,
   old: PartitionImage,
   target: readonly number[]
 ): Result<ListChange> {
@@ -158,7 +161,7 @@ export function startReassignment(
   }
   const change = reassignedLists(old, target)
   if (target.some((id) => !old.replicas.includes(id))) return ok(change)
-  return ok({ ...change, ...completeReassignment({ ...old, ...change }) })
+  return ok({ ...change, ...completeReassignment({ ...old, ...change }, minIsr) })
 }
 
 function cancelReassignment(image: MetadataImage, old: PartitionImage): Result<ListChange> {
@@ -178,12 +181,9 @@ function cancelReassignment(image: MetadataImage, old: PartitionImage): Result<L
   )
 }
 
-/** True if an election has put all target replicas in the ISR, so the leader may never propose an ISR change. */
+/** True if the reassignment may complete without an ISR change, as after an election or a lower min.insync.replicas. */
 export function awaitsCompletion(state: PartitionImage): boolean {
-  const { isr, leader, leaderRecovering } = state
-  return (
-    isReassigning(state) && leader !== -1 && !leaderRecovering && targetReplicas(state).every((id) => isr.includes(id))
-  )
+  return isReassigning(state) && state.leader !== -1 && !state.leaderRecovering && hasEnoughTargets(state, 1)
 }
 
 /** This is not part of the election, because removing a replica that the election did not compare may record a loss. */
@@ -192,16 +192,35 @@ export function completeMoves(
   _command: { readonly kind: 'completeMoves' },
   elector: Elector
 ): CommandResult<undefined> {
-  const isReady = (old: PartitionImage) => awaitsCompletion(old) && targetReplicas(old).every(unfencedIn(image))
-  const records = elector.decideAll((old) => isReady(old) && { kind: 'alter', change: completeReassignment(old)! })
+  const records = elector.decideAll((old, topic, partition) => {
+    const change = awaitsCompletion(old) && completeReassignment(old, elector.factsOf(topic.id, partition).minIsr)
+    return change && change.isr!.every(unfencedIn(image)) ? { kind: 'alter', change } : false
+  })
   return accept(undefined, records)
 }
 
-/** Returns the change that completes a partition's reassignment, or undefined while a target replica is not in sync. */
-export function completeReassignment(state: PartitionImage): ListChange | undefined {
+/** Returns the change that completes a partition's reassignment, or undefined if it has to wait. */
+export function completeReassignment(state: PartitionImage, minIsr: number): ListChange | undefined {
   const target = targetReplicas(state)
   const reordered = target.length === state.replicas.length && state.adding.length === 0
-  return reordered || target.every((id) => state.isr.includes(id)) ? withReplicas(state, target) : undefined
+  return reordered || hasEnoughTargets(state, minIsr) ? withReplicas(state, target) : undefined
+}
+
+/**
+ * As in Kafka, a replica that stays need not be in sync, unless the replication factor falls. Unlike in Kafka, the
+ * partition must then keep as many complete copies as it has without the new replicas, and at least `minIsr`.
+ */
+function hasEnoughTargets(state: PartitionImage, minIsr: number): boolean {
+  const target = targetReplicas(state)
+  const inSync = target.filter((id) => state.isr.includes(id))
+  if (inSync.length === target.length) return true
+  const discarded = completeReplicas(state).filter((id) => !target.includes(id))
+  return (
+    state.leader !== -1 &&
+    awaitedTargets(state).every((id) => inSync.includes(id)) &&
+    discarded.length <= newReplicas(state).length &&
+    inSync.length >= minIsr
+  )
 }
 
 /** Returns the change that leaves the partition with exactly `replicas`. */

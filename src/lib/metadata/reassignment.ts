@@ -39,6 +39,12 @@ export function newReplicas({ adding, removing }: ReplicaLists): readonly number
   return adding.filter((id) => !removing.includes(id))
 }
 
+/** Returns the replicas that must be in sync in any case before the reassignment can complete. */
+export function awaitedTargets(partition: ReplicaLists): readonly number[] {
+  const target = targetReplicas(partition)
+  return target.length < originalReplicas(partition).length ? target : newReplicas(partition)
+}
+
 /** Returns the new replicas that are not in sync yet. */
 export function copyingReplicas(partition: ReplicaLists & Pick<PartitionImage, 'isr'>): readonly number[] {
   return newReplicas(partition).filter((id) => !partition.isr.includes(id))

@@ -522,8 +522,8 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'controller/state/reassignment-commands.ts',
-        find: 'target.every((id) => state.isr.includes(id))',
-        replace: 'target.every((id) => state.isr.includes(id) || state.adding.includes(id))'
+        find: 'const inSync = target.filter((id) => state.isr.includes(id))',
+        replace: 'const inSync = target.filter((id) => state.isr.includes(id) || state.adding.includes(id))'
       }
     ]
   }

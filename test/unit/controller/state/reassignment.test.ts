@@ -93,6 +93,46 @@ describe('reassignment', () => {
     expect(cluster.partition()).to.deep.include({ ...NOWHERE, replicas: [1, 2] })
   })
 
+  it('replaces a replica while another one that stays is down', () => {
+    const cluster = start()
+    cluster.fence(3)
+    move(cluster, 1, 4, 3)
+    cluster.setIsr([1, 2, 4])
+    expect(cluster.partition()).to.deep.include({ ...NOWHERE, replicas: [1, 4, 3], isr: [1, 4] })
+  })
+
+  it('adds a replica while another one is down', () => {
+    const cluster = start()
+    cluster.fence(3)
+    move(cluster, 1, 2, 3, 4)
+    cluster.setIsr([1, 2, 4])
+    expect(cluster.partition()).to.deep.include({ ...NOWHERE, replicas: [1, 2, 3, 4], isr: [1, 2, 4] })
+  })
+
+  it('does not complete with fewer in-sync targets than min.insync.replicas', () => {
+    const cluster = new StateCluster().brokers(1, 2, 3, 4)
+    cluster.create('t', { assignment: [[1, 2, 3]], configs: [{ key: 'min.insync.replicas', value: '2' }] })
+    for (const id of [3, 1]) cluster.fence(id)
+    move(cluster, 1, 4, 3)
+    cluster.setIsr([2, 4])
+    cluster.run({ kind: 'completeMoves' })
+    expect(cluster.partition()).to.deep.include({ removing: [2], isr: [4, 2] })
+    cluster.unfence(1)
+    cluster.setIsr([1, 2, 4])
+    expect(cluster.partition()).to.deep.include({ ...NOWHERE, replicas: [1, 4, 3], isr: [1, 4] })
+  })
+
+  it('does not give up the in-sync copies of a superseded move for replicas that are down', () => {
+    const cluster = start()
+    for (const id of [2, 3]) cluster.fence(id)
+    cluster.brokers(6)
+    move(cluster, 4, 5, 6)
+    cluster.setIsr([1, 4, 5])
+    move(cluster, 6, 2, 3)
+    cluster.setIsr([1, 4, 5, 6])
+    expect(cluster.partition().isr).to.have.members([1, 4, 5, 6])
+  })
+
   it('reverts to the original replicas when it is canceled, even after a second reassignment', () => {
     const cluster = start()
     move(cluster, 4, 5)
