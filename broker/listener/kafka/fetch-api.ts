@@ -8,8 +8,10 @@ import type { Principal } from '../../../src/lib/base/principal.ts'
 import { SLICE_ELEMENTS } from '../../../src/lib/kafka/message-codec.ts'
 import { fetch as fetchApi } from '../../../src/lib/kafka/messages/record-messages.ts'
 import type { Received, Sent } from '../../../src/lib/kafka/schema.ts'
+import { MIRROR_CLIENT_ID_PREFIX } from '../../../src/lib/metadata/mirror.ts'
 import type { Random, Timers } from '../../../src/lib/ports.ts'
 import { abortedIn } from '../../replica/fetch/committed-batches.ts'
+import { withoutEmptyBatches } from '../../replica/fetch/empty-batches.ts'
 import { findPreferredReadReplica } from '../../replica/fetch/preferred-read-replica.ts'
 import {
   fetch,
@@ -90,6 +92,8 @@ export function fetchHandler(deps: KafkaFetchDependencies): ApiHandler {
     if (isLarge) await yieldToEventLoop(timers)
     const reads = isLarge ? await pacer(timers)(partitions, readOf) : partitions.map(readOf)
     const isolation = isolationOf(request.isolationLevel)
+    // A mirror copies batches as they are stored, and the replica verification tool compares them.
+    const hidesEmptyBatches = scope !== 'log end' && !client.clientId.startsWith(MIRROR_CLIENT_ID_PREFIX)
     // While the client is throttled, start at a random partition so that no partition starves. librdkafka rotates its
     // partition order with every request, but a throttled client receives records for only some of its requests. Those
     // requests could all happen to start with the same partition.
@@ -106,6 +110,7 @@ export function fetchHandler(deps: KafkaFetchDependencies): ApiHandler {
           partitions: rotated(reads, first),
           releases: true,
           fileRangeBytesMin: client.fileRangeBytesMin,
+          hidesEmptyBatches,
           isolation,
           idle: session && idlePartitionsOf(session, read!, reads)
         },
@@ -116,7 +121,7 @@ export function fetchHandler(deps: KafkaFetchDependencies): ApiHandler {
     const isThrottled =
       deps.quotas.delayMs(client, 'consumer_byte_rate') > 0 && outcomes.every(({ bytes }) => bytes === 0)
     client.throttledSinceMs = isThrottled ? (client.throttledSinceMs ?? deps.clock.monotonicMs()) : undefined
-    const builder = new FetchResponseBuilder(version, isolation === 'committed')
+    const builder = new FetchResponseBuilder(version, isolation === 'committed', hidesEmptyBatches)
     for (const [index, outcome] of outcomes.entries()) {
       if (isLarge && index % SLICE_ELEMENTS === 0) await yieldToEventLoop(timers)
       const partition = partitions[index]!
@@ -323,10 +328,12 @@ class FetchResponseBuilder {
   readonly responses: TopicResponse[] = []
   readonly #version: number
   readonly #committed: boolean
+  readonly #hidesEmptyBatches: boolean
   #topic: string | undefined
   #partitions: TopicResponse['partitions'][number][] = []
 
-  constructor(version: number, committed: boolean) {
+  constructor(version: number, committed: boolean, hidesEmptyBatches: boolean) {
+    this.#hidesEmptyBatches = hidesEmptyBatches
     this.#version = version
     this.#committed = committed
   }
@@ -345,7 +352,8 @@ class FetchResponseBuilder {
         partitions: this.#partitions
       })
     }
-    const { fault, parts, ranges } = outcome
+    const { fault, ranges } = outcome
+    const parts = this.#hidesEmptyBatches ? withoutEmptyBatches(outcome.parts) : outcome.parts
     // As in Kafka, the offsets are -1 on error, because clients would otherwise treat them as valid.
     const { highWatermark, lastStableOffset, logStartOffset } =
       fault === undefined ? outcome : { highWatermark: -1, lastStableOffset: -1, logStartOffset: -1 }

@@ -47,6 +47,8 @@ export interface FetchParams {
   readonly releases?: boolean
   /** See `ReadLimits.fileRangeBytesMin`. */
   readonly fileRangeBytesMin?: number | undefined
+  /** See `ReadLimits.hidesEmptyBatches`. */
+  readonly hidesEmptyBatches?: boolean
   readonly idle?: IdlePartitions | undefined
 }
 
@@ -287,6 +289,7 @@ async function readAll(
       atLeastOneBatch: isFirst,
       borrows: request.releases === true,
       fileRangeBytesMin: request.fileRangeBytesMin,
+      hidesEmptyBatches: request.hidesEmptyBatches,
       admit: memory?.admit,
       defersDownload: true
     })

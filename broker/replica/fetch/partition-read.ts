@@ -4,11 +4,11 @@ import { fault, type Fault } from '../../../src/lib/base/error-code.ts'
 import type { FileRange } from '../../../src/lib/base/file-range.ts'
 import type { Principal } from '../../../src/lib/base/principal.ts'
 import type { Ports } from '../../../src/lib/ports.ts'
-import { isOnlyPadding } from '../../../src/lib/records/padding.ts'
 import type { AbortedTransaction } from '../../../src/lib/storage/aborted-index.ts'
 import type { LogRead } from '../../log/partition-log.ts'
 import { CorruptRangeError } from '../../log/segment/corruption.ts'
 import { RemoteReadError } from '../../log/tier/remote-records.ts'
+import { hasOnlyEmptyBatches, mayHaveEmptyBatches } from './empty-batches.ts'
 import { readFault, unknownOutcomesFault, unreadableEndOf } from './read-fault.ts'
 import {
   authorizeAndFindReadable,
@@ -51,6 +51,8 @@ export interface ReadLimits {
   readonly admit?: ((bytes: number) => boolean) | undefined
   /** See `Connection.fileRangeBytesMin`. If it is set, the outcome may have `ranges`. */
   readonly fileRangeBytesMin?: number | undefined
+  /** If true, the caller removes empty batches, so `ranges` must not have any. */
+  readonly hidesEmptyBatches?: boolean | undefined
   /** If true, the read does not wait for the bucket, and the outcome may have a `download` instead. */
   readonly defersDownload?: boolean
 }
@@ -83,15 +85,15 @@ export interface FetchOutcome {
 }
 
 const NONE_ABORTED: readonly AbortedTransaction[] = []
-/** Bounds the padding by which a response can exceed its size limit. */
-const PADDING_READS_MAX = 1_000
+/** Bounds the empty batches by which a response can exceed its size limit. */
+const EMPTY_READS_MAX = 1_000
 
 /**
- * Returns false if there is at most padding. kafkajs does not advance past that, so it would stall if padding counted as
- * the first batch, and fetch in a tight loop if padding ended a long poll.
+ * Returns false if there are at most empty batches. They must neither count as the first batch nor end a long poll,
+ * because kafkajs does not advance past padding, and kafka-go returns to offset 1 after an early response without records.
  */
 export function hasRecords({ parts, ranges }: Pick<FetchOutcome, 'parts' | 'ranges'>): boolean {
-  return ranges !== undefined || !parts.every(isOnlyPadding)
+  return ranges !== undefined || !parts.every(hasOnlyEmptyBatches)
 }
 
 /**
@@ -163,8 +165,8 @@ class BatchCollector {
   }
 
   /** Reads until a limit is reached. Returns a promise if that is not possible without waiting. */
-  collect(): Promise<void> | undefined {
-    if (this.#collectRanges()) return undefined
+  collect(allowsRanges: boolean): Promise<void> | undefined {
+    if (allowsRanges && this.#collectRanges()) return undefined
     const pending = this.#collectAvailable()
     return pending === undefined ? undefined : this.#collectAfter(pending)
   }
@@ -197,12 +199,12 @@ class BatchCollector {
     const maxBytes = this.#limits.maxBytes === 0 && atLeastOneBatch ? 1 : this.#limits.maxBytes
     if (maxBytes <= 0) return undefined
     while (this.nextOffset < this.endOffset) {
-      const needsBatch = atLeastOneBatch && this.parts.length < PADDING_READS_MAX && !hasRecords(this)
+      const needsBatch = atLeastOneBatch && this.parts.length < EMPTY_READS_MAX && !hasRecords(this)
       if (this.bytes >= maxBytes && !needsBatch) break
       const result = this.#log.read({
         offset: this.nextOffset,
         endOffset: this.endOffset,
-        maxBytes: Math.max(maxBytes - this.bytes, 1),
+        maxBytes: needsBatch ? maxBytes : maxBytes - this.bytes,
         atLeastOneBatch: needsBatch,
         borrows,
         admit,
@@ -236,7 +238,7 @@ class BatchCollector {
     this.parts.push(bytes)
     this.bytes += bytes.length
     this.nextOffset = nextOffset
-    return aborted === undefined || isOnlyPadding(bytes)
+    return aborted === undefined || hasOnlyEmptyBatches(bytes)
   }
 }
 
@@ -250,7 +252,8 @@ function read(deps: ReadDependencies, from: ReadPosition, limits: ReadLimits): F
   const unknown = limits.isolation === 'committed' ? unknownOutcomesFault(partition) : undefined
   if (unknown !== undefined && from.offset >= log.lastStableOffset) return errorOutcome(from, unknown)
   const batches = new BatchCollector(log, from.offset, limits)
-  const pending = batches.collect()
+  const mustInspect = limits.hidesEmptyBatches === true && mayHaveEmptyBatches(deps.image(), partition, from.offset)
+  const pending = batches.collect(!mustInspect)
   if (pending === undefined) return outcomeOf(partition, from, limits, batches)
   const { generation } = log.producers.aborted
   return pending.then(() => {

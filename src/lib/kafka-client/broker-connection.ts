@@ -1,5 +1,6 @@
 // One connection to a broker of the source: version negotiation, authentication, throttling and decoding.
 
+import { MIRROR_CLIENT_ID_PREFIX } from '../metadata/mirror.ts'
 import { assert } from '../base/assert.ts'
 import { SerialQueue, yieldToEventLoop } from '../base/async.ts'
 import { errorName, weirError, WeirError } from '../base/error-code.ts'
@@ -163,7 +164,7 @@ export class BrokerConnection implements SourceConnection {
     }
     const correlationId = (this.#correlationId = (this.#correlationId + 1) % 2 ** 30)
     const frame = await this.#socket.exchange(
-      writeRequest(api, { version, correlationId, clientId: `weir-mirror-${config.name}` }, request),
+      writeRequest(api, { version, correlationId, clientId: MIRROR_CLIENT_ID_PREFIX + config.name }, request),
       { name, bytesMax: responseBytesMax(api), timeoutMs: options.timeoutMs ?? TIMEOUT_MS }
     )
     const decoding = readUntrustedResponse(api, { version, correlationId }, frame)

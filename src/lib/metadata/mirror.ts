@@ -188,6 +188,9 @@ export function hasLostOriginal(topic: MaybeMirrored): boolean {
   return isMirrored(topic) && (code === 'deleted' || code === 'recreated')
 }
 
+/** A mirror's client id on its source is this prefix followed by its name. */
+export const MIRROR_CLIENT_ID_PREFIX = 'weir-mirror-'
+
 /** Returns the leader epoch below which a partition's batches are copies: 0 if none are, and Infinity if all are. */
 export function firstLocalEpoch(topic: MaybeMirrored | undefined, partition: number): number {
   return isMirrored(topic) ? Infinity : (topic?.mirror?.promotedEpochs[partition] ?? 0)

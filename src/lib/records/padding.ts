@@ -4,7 +4,6 @@
 import {
   baseTimestamp,
   BATCH_HEADER_BYTES,
-  batchBytes,
   isControl,
   maxTimestamp,
   producerId,
@@ -40,12 +39,6 @@ export function isPadding(bytes: Uint8Array, at = 0): boolean {
 
 export function isLossPadding(bytes: Uint8Array, at = 0): boolean {
   return isPadding(bytes, at) && baseTimestamp(bytes, at) === 0
-}
-
-/** Returns true if every batch in `bytes` is padding. */
-export function isOnlyPadding(bytes: Uint8Array): boolean {
-  for (let at = 0; at < bytes.length; at += batchBytes(bytes, at)) if (!isPadding(bytes, at)) return false
-  return true
 }
 
 /** Returns true for a transaction marker that stands in for lost offsets. No other marker lacks a timestamp. */
