@@ -6,6 +6,7 @@ import { eligibleOf, type PartitionImage } from '../../src/lib/metadata/image.ts
 import type { Clock, Logger, Timer, Timers } from '../../src/lib/ports.ts'
 import type { AppendOrigin, AppendResult, PartitionLog } from '../log/partition-log.ts'
 import { CopyWriter } from './copy-writer.ts'
+import { lacksRetainedRecords } from './replication/follower-start.ts'
 import {
   highWatermark,
   isAwaited,
@@ -67,6 +68,9 @@ export interface FollowerAck {
   readonly offset: number
   readonly logStartOffset: number
 }
+
+/** Whether a follower has the records at the start of its leader's log that matter. */
+export type StartVerdict = 'complete' | 'incomplete' | 'unchecked'
 
 /** How long a leader that was elected after an outage waits for the eligible replicas before it commits alone. */
 const ELIGIBLE_WAIT_MS = 2_000
@@ -434,6 +438,44 @@ export class PartitionLeader {
     })
   }
 
+  /**
+   * Judges the log start offset that a follower reports, and begins a check if necessary. An incomplete follower is
+   * removed from the ISR and from the eligible replicas. A leader has had `confirmedStart`.
+   */
+  judgeStart(replicaId: number, start: number, confirmedStart = -1): StartVerdict {
+    const follower = this.#findFollower(replicaId)
+    if (follower === undefined) return 'unchecked'
+    follower.acceptedStart = Math.max(follower.acceptedStart, confirmedStart)
+    if (start <= Math.max(this.#partition.log.logStartOffset, follower.acceptedStart)) {
+      follower.refusedStart = -1
+      return 'complete'
+    }
+    if (start === follower.refusedStart) return 'incomplete'
+    if (!follower.isCheckingStart) void this.#checkStart(follower, start)
+    return 'unchecked'
+  }
+
+  async #checkStart(follower: FollowerSyncState, start: number): Promise<void> {
+    const { index: partition, log, topic } = this.#partition
+    follower.isCheckingStart = true
+    const isIncomplete = await lacksRetainedRecords(log, start)
+    follower.isCheckingStart = false
+    if (this.#findFollower(follower.id) !== follower) return
+    follower.refusedStart = isIncomplete ? start : -1
+    if (isIncomplete) {
+      const fields = { topic, partition, replica: follower.id, replicaStart: start, logStartOffset: log.logStartOffset }
+      this.#deps.logger.warn('replica has deleted records that the leader keeps, so it must copy the log again', fields)
+    } else follower.acceptedStart = Math.max(follower.acceptedStart, start)
+    if (follower.logStartOffset > start) this.judgeStart(follower.id, follower.logStartOffset)
+    this.#setUnsettled(true)
+    this.checkIsr()
+  }
+
+  /** True if the follower's log was found to start after records that this leader still keeps. */
+  lacksRecords(replicaId: number): boolean {
+    return (this.#findFollower(replicaId)?.refusedStart ?? -1) > this.#partition.log.logStartOffset
+  }
+
   /** Resets the progress of a follower that is about to clear its log. The follower must not be in the ISR. */
   forgetProgress(replicaId: number): void {
     if (this.#followers.has(replicaId)) this.#followers.set(replicaId, newFollower(replicaId, 0))
@@ -494,6 +536,7 @@ export class PartitionLeader {
       minIsr,
       topic
     } = this.#partition
+    if (isr.some((id) => this.lacksRecords(id))) return this.#propose(isr.filter((id) => !this.lacksRecords(id)))
     // Measure lag only up to the time of the controller's last response. If this leader is cut off from the network,
     // every follower appears to lag. The leader must not remove those followers from the ISR, because one of them has
     // to take over.
@@ -619,11 +662,12 @@ export class PartitionLeader {
 
   /**
    * True if the replicas outside `isr` must stop being eligible, because records are to be committed or deleted without
-   * them. A lone leader postpones that until there is such a record.
+   * them, or because one of them lacks records. A lone leader postpones the former until there is such a record.
    */
   mustClearEligible(isr: readonly number[]): boolean {
-    const { log, minIsr } = this.#partition
+    const { image, log, minIsr } = this.#partition
     if (this.#deletions?.isEmpty === false) return true
+    if ([...image.isr, ...eligibleOf(image)].some((id) => this.lacksRecords(id))) return true
     return isr.length >= minIsr && (isr.length > 1 || log.highWatermark < log.logEndOffset)
   }
 

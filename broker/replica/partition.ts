@@ -50,6 +50,8 @@ export class Partition {
   needsKeys = false
   /** The committed records that this replica has refused to truncate, until a leader has them or they are removed. */
   conflict: MissingRecords | undefined
+  /** The highest log start offset that this replica has seen on a leader, itself included, since it was opened. */
+  confirmedLogStart = 0
   /** Set while the leader rejects producers and mirrors. See `HoldLimiter`. */
   heldWrites: HeldWrites | undefined
   #recompression: BatchRecompression | undefined
@@ -300,6 +302,7 @@ export class Partition {
   /** Takes the replica out of service, and fails all waiting requests and readers. */
   retire(code: number, leadsNextEpoch = false): void {
     const leader = this.#leader
+    if (leader !== undefined) this.confirmedLogStart = Math.max(this.confirmedLogStart, this.log.logStartOffset)
     this.#leader = undefined
     this.#isFollower = false
     this.#preparation?.abort()
@@ -362,6 +365,7 @@ export class Partition {
 
   /** Advances the log start offset to the leader's, but not beyond the local log end offset. */
   followLogStart(leaderLogStart: number): void {
+    this.confirmedLogStart = Math.max(this.confirmedLogStart, leaderLogStart)
     const start = Math.min(leaderLogStart, this.log.logEndOffset)
     if (start <= this.log.checkpoint.savedLogStart) return
     this.log.retention.deleteRecordsBefore(start)

@@ -137,6 +137,12 @@ export class PushStream<Subscription extends PushSubscription = PushSubscription
     if (entry !== undefined) this.#forget(entry)
   }
 
+  /** Closes a subscription, and sends the error `code` to its reader. */
+  end(id: number, code: number): void {
+    const entry = this.#entries.get(id)
+    if (entry !== undefined) this.#end(entry, code)
+  }
+
   /** Resumes sending after the budget has increased for the subscription `id`, or for all subscriptions. */
   replenished(id?: number): void {
     if (id === undefined) {

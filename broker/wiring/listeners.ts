@@ -36,6 +36,7 @@ import type { ReplicaManager } from '../replica/replica-manager.ts'
 import type { HoldMonitor } from '../replica/status/hold-monitor.ts'
 import type { UsageMeter } from '../replica/status/usage-meter.ts'
 import type { LossDependencies } from '../replica/recovery/accept-loss.ts'
+import { allowCompaction } from '../replica/replication/follower-holds.ts'
 import { advertisedAddresses, type BrokerAddresses, type FindLocalHost } from './advertised-addresses.ts'
 import type { Coordinators } from './coordinators.ts'
 import { measureRequests } from './grpc-request-metrics.ts'
@@ -389,7 +390,9 @@ function createInterBrokerHandlers(config: BrokerConfig, ports: Ports, backends:
       unary(methods.replica.listDelayingQueues, (request) =>
         listQueues({ groups, image, replicas, settingsOf: createShareSettings(config, image), timers }, request)
       ),
-      unary(methods.replica.allowCompaction, (request) => Promise.resolve(queueHolds.allowCompaction(request))),
+      unary(methods.replica.allowCompaction, (request) =>
+        Promise.resolve(allowCompaction(replicas.partition(request.topicId, request.partition), request))
+      ),
       unary(methods.replica.announceJobs, (request) => {
         queueHolds.onAnnounced(request)
         return Promise.resolve({})

@@ -13,6 +13,7 @@ import { reportDiscardedReplicas } from '../replica/deleted-replicas.ts'
 import type { LossDependencies } from '../replica/recovery/accept-loss.ts'
 import { FailedReplicas } from '../replica/recovery/failed-replicas.ts'
 import { outcomePreparation } from '../replica/recovery/lost-outcomes.ts'
+import { FollowerHolds } from '../replica/replication/follower-holds.ts'
 import { IsrUpdates } from '../replica/replication/isr-updates.ts'
 import { MoveReports } from '../replica/status/move-reports.ts'
 import { ProducerRepairs } from '../replica/recovery/producer-repairs.ts'
@@ -94,6 +95,8 @@ export function createReplication(
       lifecycle.sendHeartbeatIfOverdue()
     }
   })
+  const isDisconnected = (id: number) => peers.disconnected.has(id)
+  logs.addHoldSource(new FollowerHolds({ brokerId, replicas, brokerCalls: membership.brokerCalls, isDisconnected }))
   membership.live.onChange(['replica.lag.time.max.ms'], () => {
     replicas.scheduleIsrCheck()
   })

@@ -53,7 +53,20 @@ export function compareLogs(
   const repairable = consistent.filter((log) =>
     logs.some((other) => other !== log && contains(other, log, log.corruptEnd))
   )
-  const candidates = repairable.some(isTrusted) ? repairable : consistent
+  const usable = repairable.some(isTrusted) ? repairable : consistent
+  // Every eligible replica has each acknowledged trim. If healthy ones have earlier records, the log has lost those.
+  const startsTooLate = (log: LogReport) => {
+    const fuller = usable.filter(
+      (other) =>
+        isEligible(other) &&
+        isSound(other) &&
+        other.startOffset < log.startOffset &&
+        contains(other, log, log.endOffset)
+    )
+    const ids = fuller.map(({ brokerId }) => brokerId)
+    return fuller.some(({ condition }) => condition === 'open') || areIndependent(image, partition, ids)
+  }
+  const candidates = usable.filter((log) => !startsTooLate(log))
   const trusted = candidates.filter(isTrusted)
   // Of two independent, intact and eligible logs, one is on a healthy disk. A log that contains both, or disproves one,
   // is complete.

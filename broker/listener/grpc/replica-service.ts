@@ -8,7 +8,7 @@ import { stream, unary, type Handler, type MessageStream } from '../../../src/li
 import type { ReplicaPush, ReplicaRequest, ReplicaResponse, ReplicaSubscribe } from '../../../src/lib/rpc/messages.ts'
 import { methods } from '../../../src/lib/rpc/protos.ts'
 import type { Partition } from '../../replica/partition.ts'
-import { mustRebuild } from '../../replica/replication/follower-rebuild.ts'
+import { chooseAction } from '../../replica/replication/follower-rebuild.ts'
 import { tierStateFor } from '../../replica/replication/follower-restart.ts'
 import { checkPosition, FollowerStream, subscriptionFault } from '../../replica/replication/follower-stream.ts'
 import type { Push } from '../../replica/push-policy.ts'
@@ -196,9 +196,10 @@ function subscribe(
     return { ...emptyPush(requested, checked.fault, partition), ...(tierState && { tierState }) }
   }
   if (checked.value !== undefined) return { ...emptyPush(requested, undefined, partition), diverging: checked.value }
-  const rebuilds = mustRebuild(partition, follower, requested)
-  if (!rebuilds.ok) return emptyPush(requested, rebuilds.fault, partition)
-  if (rebuilds.value) {
+  const action = chooseAction(partition, follower, requested)
+  if (!action.ok) return emptyPush(requested, action.fault, partition)
+  if (action.value === 'recreate') return { ...emptyPush(requested, undefined, partition), mustRecreate: true }
+  if (action.value === 'rebuild') {
     return { ...emptyPush(requested, undefined, partition), rebuildPurgedOffset: partition.log.compaction.purgedOffset }
   }
   // A subscription counts as an acknowledgement, so accepting it now could add the follower to the ISR before it can

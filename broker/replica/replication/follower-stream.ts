@@ -27,6 +27,7 @@ class FollowerSubscription implements PushSubscription {
   readonly id: number
   readonly partition: Partition
   readonly leaderEpoch: number
+  readonly canRecreate: boolean
   offset: number
   sentHighWatermark = -1
   sentLogStart = -1
@@ -44,6 +45,7 @@ class FollowerSubscription implements PushSubscription {
     this.id = request.subscription
     this.partition = partition
     this.leaderEpoch = request.leaderEpoch
+    this.canRecreate = request.confirmedLogStart !== undefined
     this.offset = request.fetchOffset
     this.share = share
     this.sendLimit = request.sendLimit
@@ -97,6 +99,8 @@ export interface FollowRequest extends FollowerProgress {
   readonly isOnlyRemote?: boolean | undefined
   /** See `LogCompaction.purgedOffset`. Undefined if the follower runs a release that cannot rebuild a replica. */
   readonly purgedOffset?: number | undefined
+  /** See `Partition.confirmedLogStart`. Undefined if the follower runs a release that cannot re-create its log. */
+  readonly confirmedLogStart?: number | undefined
 }
 
 /** Tells a follower with a diverging log where to truncate: in the leader's log, `epoch` ends at `endOffset`. */
@@ -216,6 +220,9 @@ export class FollowerStream {
     const subscription = this.#pushes.find(id)
     // Records that were not sent cannot be acknowledged.
     if (subscription === undefined || ackOffset > subscription.offset) return
+    const verdict = subscription.partition.leader?.judgeStart(this.replicaId, logStartOffset) ?? 'complete'
+    // The follower is told what to do when it subscribes again.
+    if (verdict !== 'complete' && subscription.canRecreate) return this.#pushes.end(id, ErrorCode.UNKNOWN_LEADER_EPOCH)
     subscription.recordAck(ackOffset)
     subscription.sendLimit = sendLimit
     this.#report(subscription, ackOffset, logStartOffset)

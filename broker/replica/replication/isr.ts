@@ -3,8 +3,8 @@
 // See KIP-497 (ISR updates by compare-and-set), KIP-841 (fenced brokers cannot join the ISR) and KIP-966 (the high
 // watermark does not advance while the ISR is smaller than min.insync.replicas).
 
-/** What a follower's rebuild waits for: its removal from the ISR, or a repair or check of the leader's log. */
-export type RebuildWait = 'isr' | 'repair' | 'verification'
+/** What a follower's rebuild waits for: its removal from the ISR, a repair or check of the leader's log, or its upgrade. */
+export type RebuildWait = 'isr' | 'repair' | 'verification' | 'upgrade'
 
 /** The state that a leader keeps for one follower during its leader epoch. End offsets are exclusive. */
 export interface FollowerSyncState {
@@ -13,6 +13,11 @@ export interface FollowerSyncState {
   ackOffset: number
   /** The follower's durable log start offset, or -1 if it has not subscribed in this leader epoch. */
   logStartOffset: number
+  /** A log start offset up to this one is harmless, even if it is after the leader's. See follower-start.ts. */
+  acceptedStart: number
+  /** The follower's log start offset, if that was found to be after records which the leader keeps. Otherwise -1. */
+  refusedStart: number
+  isCheckingStart: boolean
   /** The follower's broker epoch, taken from its acknowledgements, or -1 if the follower has not subscribed. */
   brokerEpoch: number
   /** The last time at which the follower is known to have had all of the leader's records, on the monotonic clock. */
@@ -48,6 +53,9 @@ export function newFollower(id: number, caughtUpMs: number): FollowerSyncState {
     id,
     ackOffset: -1,
     logStartOffset: -1,
+    acceptedStart: -1,
+    refusedStart: -1,
+    isCheckingStart: false,
     brokerEpoch: -1,
     lastCaughtUpMs: caughtUpMs,
     sampleEnd: 0,
@@ -163,6 +171,7 @@ export function findOutOfSync(from: {
  * - In its current broker epoch, it has reached the high watermark and the start of the leader's epoch (KAFKA-7128).
  * - It is neither fenced nor draining.
  * - Its log start offset has reached the leader's, so that deleted records cannot reappear after a leader change.
+ * - It lacks no record at the start of the leader's log, unless that is harmless.
  * - If it was removed for lagging, it has sent an acknowledgement after its removal. Even a dead follower may be at the
  *   high watermark, because the high watermark does not advance while the ISR is smaller than min.insync.replicas.
  */
@@ -182,6 +191,9 @@ export function canJoinIsr(
     follower.ackOffset >= from.highWatermark &&
     follower.ackOffset >= from.epochStartOffset &&
     follower.logStartOffset >= from.logStartOffset &&
+    follower.logStartOffset <= Math.max(from.logStartOffset, follower.acceptedStart) &&
+    follower.refusedStart <= from.logStartOffset &&
+    !follower.isCheckingStart &&
     !follower.isSilent &&
     from.eligibleBrokerEpoch !== undefined &&
     follower.brokerEpoch === from.eligibleBrokerEpoch

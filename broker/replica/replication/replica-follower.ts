@@ -53,7 +53,7 @@ export interface ReplicaFollowerDependencies {
   onUnreachable(): void
   /** Called when the partition cannot store the leader's records because this broker's disk is full. */
   onNoSpace(partition: Partition): void
-  /** Replaces an emptied log that starts after the point of divergence, because a log start offset cannot decrease. */
+  /** Replaces a log that starts too late with an empty one, because a log start offset cannot decrease. */
   recreate(partition: Partition): void
   /** Called before a whole log is discarded. Returns the options that keep the records of a conflict. */
   beginDiscard(partition: Partition): RemovalOptions
@@ -234,6 +234,7 @@ export class ReplicaFollower {
         ackOffset: followed.ackedOffset,
         logStartOffset: followed.ackedLogStart,
         purgedOffset: partition.log.compaction.purgedOffset,
+        confirmedLogStart: partition.confirmedLogStart,
         needsProducers: partition.log.producers.needsSnapshot && !followed.hasLeaderProducers,
         sendLimit: followed.sendLimit,
         ...(partition.log.tier.isOnlyRemote && { isOnlyRemote: true })
@@ -361,7 +362,8 @@ export class ReplicaFollower {
     const code = push.status?.code ?? 0
     if (push.diverging !== null && push.diverging !== undefined) {
       void this.#handleDivergence(followed, push.diverging, push.highWatermark)
-    } else if (push.rebuildPurgedOffset !== undefined) {
+    } else if (push.mustRecreate === true) this.#recreate(followed.partition)
+    else if (push.rebuildPurgedOffset !== undefined) {
       this.#rebuild(followed, push.rebuildPurgedOffset, push.logStartOffset)
     } else if (push.producerSnapshot !== undefined) this.#adoptProducers(followed, push.producerSnapshot)
     else if (push.tierState !== undefined) this.#restart(followed, push.tierState, push.logStartOffset)
@@ -493,10 +495,13 @@ export class ReplicaFollower {
     this.#rewrite(followed, async () => {
       await truncateDiverged(this.#deps, partition, { target, isLossRecorded: committed !== undefined })
       if (committed !== undefined) partition.conflict = undefined
-      if (target >= partition.log.localLogStartOffset || partition.log.offline) return
-      this.remove(partition)
-      this.#deps.recreate(partition)
+      if (target < partition.log.localLogStartOffset && !partition.log.offline) this.#recreate(partition)
     })
+  }
+
+  #recreate(partition: Partition): void {
+    this.remove(partition)
+    this.#deps.recreate(partition)
   }
 
   /** Keeps the log as it is. Each new subscription diverges again, which repeats the report to the controller. */

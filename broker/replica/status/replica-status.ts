@@ -134,7 +134,7 @@ function describeReplica(
     stalled: isStalled(log.health.stalledMs, partition.sinceOutageMs),
     underMinIsr: leader?.hasMinIsr === false,
     ...(partition.heldWrites && { rejectsWrites: true }),
-    followers: Array.from(leader?.followers.values() ?? [], (one) => describeFollower(deps, one, log.logEndOffset)),
+    followers: Array.from(leader?.followers.values() ?? [], (one) => describeFollower(deps, one, partition)),
     corrupt: log.corruptRanges
       .slice(0, CORRUPT_RANGES_MAX)
       .map(({ from, to }) => ({ firstOffset: from.offset, lastOffset: to.offset - 1 })),
@@ -145,7 +145,7 @@ function describeReplica(
 function describeFollower(
   { clock, peers }: ReplicaStatusDependencies,
   { ackOffset, id, lastCaughtUpMs, rebuildWait, throttledMs }: FollowerSyncState,
-  logEndOffset: number
+  { leader, log: { logEndOffset } }: Partition
 ): FollowerProgress {
   const nowMs = clock.monotonicMs()
   return {
@@ -154,7 +154,8 @@ function describeFollower(
     // The follower of an idle partition sends no acknowledgements, so its `lastCaughtUpMs` does not advance.
     sinceCaughtUpMs: ackOffset >= logEndOffset ? 0 : lastCaughtUpMs === 0 ? -1 : Math.round(nowMs - lastCaughtUpMs),
     throttled: nowMs - throttledMs < THROTTLED_MS,
-    rebuildWait,
+    // Any follower that can copy the log again does so at once, or has a reason to wait.
+    rebuildWait: rebuildWait ?? (leader!.lacksRecords(id) ? 'upgrade' : undefined),
     disconnected: [...peers.disconnected].includes(id)
   }
 }

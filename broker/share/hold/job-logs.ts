@@ -1,4 +1,4 @@
-// Decides which logs may have jobs. The cleanup of all other logs depends on neither their leader nor a coordinator.
+// Decides which logs may have jobs. The cleanup of all other logs does not depend on a coordinator.
 
 import { supports } from '../../../src/lib/base/features.ts'
 import { topicSetting } from '../../../src/lib/config/resolver.ts'

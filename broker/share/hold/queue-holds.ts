@@ -9,18 +9,13 @@ import { topicSetting } from '../../../src/lib/config/resolver.ts'
 import { ErrorBoundary, type BoundaryDependencies } from '../../../src/lib/error-boundary.ts'
 import { isLetterTopic } from '../../../src/lib/metadata/filtered-topics.ts'
 import { isMirrored } from '../../../src/lib/metadata/mirror.ts'
-import type {
-  AllowCompactionRequest,
-  AllowCompactionResponse,
-  AnnounceJobsRequest,
-  DelayingQueue
-} from '../../../src/lib/rpc/messages.ts'
-import { methods } from '../../../src/lib/rpc/protos.ts'
+import type { AnnounceJobsRequest, DelayingQueue } from '../../../src/lib/rpc/messages.ts'
 import { RECORD_REMOVAL, type Cleanup, type Hold, type Removal } from '../../log/cleanup/hold.ts'
 import type { HoldSource, HostedLog } from '../../log/hosted-log.ts'
 import type { PartitionLeader } from '../../replica/partition-leader.ts'
 import type { Partition } from '../../replica/partition.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
+import { AWAITS_LEADER } from '../../replica/replication/follower-holds.ts'
 import type { ShareManager } from '../share-manager.ts'
 import { Abandonment, type AbandonmentDependencies } from '../space/abandonment.ts'
 import { mayHaveLostQueues } from '../state-losses.ts'
@@ -29,7 +24,6 @@ import { firstRemovable, jobsEnd, markedEnd, mayHaveJobs, type JobLogDependencie
 import { letterHolds } from './letter-holds.ts'
 import { LetterLeases } from './letter-leases.ts'
 import {
-  CALLER,
   deletedQueuesEnd,
   finishedEndOf,
   ignoreFault,
@@ -69,8 +63,6 @@ interface LedLog {
 }
 
 const UNKNOWN: Hold = { kind: 'unknown-queues', name: '', offset: 0, blocks: RECORD_REMOVAL }
-/** A follower adopts its leader's log start offset through replication. */
-const AWAITS_LEADER: Hold = { kind: 'leader', name: '', offset: 0, blocks: ['logStart'] }
 const SEARCH_READS = 4
 
 export class QueueHolds implements HoldSource {
@@ -80,11 +72,6 @@ export class QueueHolds implements HoldSource {
   readonly #leases: LetterLeases
   readonly #reads = new Semaphore(SEARCH_READS)
   readonly #led = new WeakMap<PartitionLeader, LedLog>()
-  /** How far the leader of each followed partition has compacted. */
-  readonly #followed = new WeakMap<
-    Partition,
-    { readonly leaderEpoch: number; readonly offset: number; readonly purgeLimit: number }
-  >()
 
   constructor(deps: QueueHoldsDependencies) {
     this.#deps = deps
@@ -96,11 +83,8 @@ export class QueueHolds implements HoldSource {
   holds(hosted: HostedLog): readonly Hold[] {
     const replica = this.#deps.replicas.partition(hosted.topicId, hosted.partition)
     if (!this.#hasHolds(hosted, replica)) return []
-    if (replica?.leader === undefined) {
-      const cleaned = replica && this.#followed.get(replica)
-      const offset = cleaned?.leaderEpoch === replica?.leaderEpoch ? (cleaned?.offset ?? 0) : 0
-      return [AWAITS_LEADER, { ...AWAITS_LEADER, offset, blocks: ['compaction'], purgeLimit: cleaned?.purgeLimit ?? 0 }]
-    }
+    // Unlike the hold that every follower has, this one does not yield to a full disk.
+    if (replica?.leader === undefined) return [AWAITS_LEADER]
     const led = this.#led.get(replica.leader)
     const holds = this.#leaderHolds(hosted, replica, led)
     if (!isMirrored(this.#deps.image().topics.get(hosted.topicId))) return holds
@@ -148,7 +132,6 @@ export class QueueHolds implements HoldSource {
     if (followsSource && !this.#isMarked(hosted)) return
     try {
       if (replica.leader !== undefined) await this.#refreshLeader(hosted, replica, followsSource ? 0 : end)
-      else if (cleanup === 'compaction') await this.#askLeader(replica)
     } catch (error) {
       this.#deps.shares.loadedHolds.invalidate(replica)
       this.#boundary.fail(error)
@@ -176,14 +159,6 @@ export class QueueHolds implements HoldSource {
     }
   }
 
-  /** A follower only repeats its leader's compaction, so it keeps every record that the leader can still deliver. */
-  allowCompaction({ endOffset, partition, topicId }: AllowCompactionRequest): AllowCompactionResponse {
-    const replica = this.#deps.replicas.partition(topicId, partition)
-    if (replica?.leader === undefined || !replica.log.retention.isCompacted) return { endOffset: 0, purgedOffset: 0 }
-    const { cleanedOffset, purgedOffset } = replica.log.compaction
-    return { endOffset: Math.min(endOffset, cleanedOffset), purgedOffset }
-  }
-
   /** Handles another broker's notice that the topic has jobs that this broker may not know of. */
   onAnnounced({ group, letter, topicId }: AnnounceJobsRequest): void {
     const { replicas, shares } = this.#deps
@@ -196,20 +171,6 @@ export class QueueHolds implements HoldSource {
       if (letter) this.#leases.add(replica, group, letter)
       shares.loadedHolds.invalidate(replica)
     }
-  }
-
-  async #askLeader(replica: Partition): Promise<void> {
-    const { index: partition, leaderEpoch, log, topic, topicId } = replica
-    const request = { topic, topicId, partition, endOffset: log.logEndOffset }
-    const response = await this.#deps.brokerCalls
-      .callLeader(methods.replica.allowCompaction, request, CALLER)
-      .catch(ignoreFault)
-    if (response !== undefined)
-      this.#followed.set(replica, {
-        leaderEpoch,
-        offset: response.endOffset,
-        purgeLimit: Math.max(response.purgedOffset ?? Infinity, 0)
-      })
   }
 
   async #refreshLeader(hosted: HostedLog, replica: Partition, end: number): Promise<void> {

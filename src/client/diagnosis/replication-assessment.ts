@@ -336,7 +336,8 @@ function brokerCause(context: PartitionContext, id: number): ReplicaCause | unde
 const REBUILD_WAITS: ReadonlyMap<string | undefined, string> = new Map([
   ['isr', 'it has left the ISR'],
   ['repair', "the leader's corrupt records are repaired"],
-  ['verification', 'the leader has verified its own log']
+  ['verification', 'the leader has verified its own log'],
+  ['upgrade', 'it has been upgraded']
 ])
 
 function progressCause({ led, move, observed }: PartitionContext, id: number): ReplicaCause {
@@ -351,7 +352,7 @@ function progressCause({ led, move, observed }: PartitionContext, id: number): R
   }
   const rebuildWait = REBUILD_WAITS.get(led?.followers.find(({ brokerId }) => brokerId === id)?.rebuildWait)
   if (rebuildWait !== undefined) {
-    const reason = `broker ${id} must copy the compacted log again, but keeps its own until ${rebuildWait}`
+    const reason = `broker ${id} must copy the log again, but keeps its own until ${rebuildWait}`
     return {
       code: 'replica-behind',
       reason,

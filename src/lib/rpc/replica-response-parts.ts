@@ -30,6 +30,7 @@ function isPlain(push: ReplicaPush): boolean {
     push.status === null &&
     push.diverging === null &&
     push.rebuildPurgedOffset === undefined &&
+    push.mustRecreate === undefined &&
     push.tierState === undefined &&
     push.producerSnapshot === undefined &&
     Math.min(push.subscription, push.leaderEpoch, push.highWatermark, push.logStartOffset) >= 0

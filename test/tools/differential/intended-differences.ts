@@ -391,7 +391,25 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     here: 'Compaction keeps the headers of the last five batches of an idempotent producer',
     kafka: 'Keeps only the last one',
     why: 'A replica that has copied the compacted log still recognizes every retry',
-    cost: 'Up to four more empty batches for each active producer'
+    cost: 'Up to four more empty batches on disk for each active producer'
+  },
+  {
+    here: 'A fetch response has an empty batch only at its end',
+    kafka: 'Returns every empty batch that compaction has left',
+    why: 'kafka-go panics on two in a row',
+    cost: 'Compacted, mirrored and restored records are read without `sendfile`'
+  },
+  {
+    here: 'A follower removes only what its leader has removed',
+    kafka: 'Each replica applies retention and compaction by itself',
+    why: "A follower's wrong clock would otherwise delete records everywhere once it leads",
+    cost: 'Records expire late while their partition has no leader'
+  },
+  {
+    here: 'A reassignment completes without a replica that is down only if `min.insync.replicas` targets are in sync',
+    kafka: 'Completes once the added replicas are in sync, unless the replication factor falls',
+    why: 'Removing the old replica would stop writes and leave too few copies',
+    cost: 'The reassignment waits for another target'
   },
   {
     rank: 'migration',

@@ -3,6 +3,7 @@
 import type { Mutant, SourceEdit } from './mutant.ts'
 
 const HOLDS = 'broker/share/hold/queue-holds.ts'
+const FOLLOWER_HOLDS = 'broker/replica/replication/follower-holds.ts'
 const INITIAL = 'broker/share/initial-state.ts'
 const ABANDONMENT = 'broker/share/space/abandonment.ts'
 const STATES = 'broker/share/record-states.ts'
@@ -13,11 +14,26 @@ function mutant(id: number, title: string, breaks: string, feature: string, edit
 }
 
 export const HOLD_MUTANTS: readonly Mutant[] = [
-  mutant(140, 'a follower applies retention without waiting for its leader', 'Q11', 'retention', {
-    file: HOLDS,
-    find: 'return [AWAITS_LEADER, {',
-    replace: 'return [{'
+  mutant(140, 'a follower applies retention without waiting for its leader', 'P17, Q11', 'retention', {
+    file: FOLLOWER_HOLDS,
+    find: "offset: 0, blocks: ['logStart'] }",
+    replace: 'offset: 0, blocks: [] }'
   }),
+  {
+    id: 153,
+    title: 'a follower of a log without jobs applies retention on its own',
+    breaks: 'P17',
+    tool: 'swarm',
+    budget: 30,
+    features: 'only retention,finalized upgrade',
+    edits: [
+      {
+        file: FOLLOWER_HOLDS,
+        find: 'this.#mayFreeDisk(replica) ? AWAITS_LEADER_OR_FULL_DISK : AWAITS_LEADER,',
+        replace: ''
+      }
+    ]
+  },
   mutant(141, "a queue's hold does not stop compaction", 'Q1', 'compaction', {
     file: HOLDS,
     find: "kind: 'queue', name, offset, blocks: RECORD_REMOVAL",

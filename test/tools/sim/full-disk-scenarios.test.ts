@@ -60,6 +60,29 @@ describe('a small volume', () => {
       expect(cluster.isFullyUp).to.equal(true)
     }))
 
+  it('frees expired records without a leader, but only once the disk is full', () =>
+    withCluster(async ({ cluster, small, weir, world }) => {
+      await weir.admin.alterConfigs(
+        { scope: 'broker', name: '' },
+        { set: { 'log.retention.check.interval.ms': '100' } }
+      )
+      await weir.admin.alterConfigs({ scope: 'topic', name: 'shared' }, { set: { 'retention.ms': '30000' } })
+      await send(weir, 'shared', 5)
+      // The high watermark must reach the checkpoint.
+      await world.sleep(10_000)
+      for (const node of [small, cluster.node('b3'), cluster.node('b2')]) {
+        node.kill()
+        await world.sleep(4_000)
+      }
+      small.start()
+      await world.sleep(30_000)
+      const { log } = small.broker!.replicas.partitions().find(({ topic }) => topic === 'shared')!
+      expect(log.logStartOffset).to.equal(0)
+      small.disk.fill(MIN_FREE_BYTES / 2)
+      await world.sleep(10_000)
+      expect([log.logStartOffset, await fullBrokers(weir)]).to.deep.equal([5, []])
+    }))
+
   it('rejects a batch that is larger than the free space, and accepts it after a trim', () =>
     withCluster(async ({ small, weir, world }) => {
       await send(weir, 'alone', 5)

@@ -12,7 +12,7 @@ const batchAt = (baseOffset: number) =>
   buildBatch([{ key: null, value: null, headers: [], timestamp: 100 * baseOffset }], { baseOffset, leaderEpoch: 0 })
 
 /** Returns the highest accepted start, at time 1000, of a log whose ten records have the timestamps 0, 100 and so on. */
-function highestStart(settings: Partial<TopicConfig>, trimmed = 0): number {
+function highestStart(settings: Partial<TopicConfig>, trimmed = 0, role: 'leader' | 'follower' = 'leader'): number {
   const batches = new AppendedBatches(
     new CommittedLog({ topic: 't', topicId: 'T', partition: 0, mayBeCompacted: false })
   )
@@ -26,8 +26,8 @@ function highestStart(settings: Partial<TopicConfig>, trimmed = 0): number {
   checker.allowTrim('t-0', trimmed)
   const config = { 'cleanup.policy': 'delete', 'retention.ms': -1, 'retention.bytes': -1, ...settings } as TopicConfig
   for (let logStartOffset = 1; logStartOffset <= 10; logStartOffset++) {
-    const replica = { topicId: 'T', topic: 't', index: 0, config, log: { logStartOffset } }
-    checker.check({ name: 'b1', clock: { highestWallMs: 1_000 } }, replica, batches)
+    const replica = { topicId: 'T', topic: 't', index: 0, config, role, image: { isr: [1] }, log: { logStartOffset } }
+    checker.check({ id: 1, name: 'b1', clock: { highestWallMs: 1_000 } }, replica, batches)
     if (violations.length > 0) return logStartOffset - 1
   }
   return 10
@@ -37,6 +37,10 @@ describe('log start checker', () => {
   it('accepts no deletion without a limit, or without the delete policy', () => {
     expect(highestStart({})).to.equal(0)
     expect(highestStart({ 'cleanup.policy': 'compact', 'retention.ms': 0 })).to.equal(0)
+  })
+
+  it('accepts no retention by an in-sync follower on its own', () => {
+    expect(highestStart({ 'retention.ms': 0 }, 2, 'follower')).to.equal(2)
   })
 
   it('accepts a deletion up to a trim, the age limit or the size limit', () => {

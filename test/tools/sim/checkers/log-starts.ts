@@ -1,4 +1,5 @@
-// Checks that the log start offset of a replica advances only as far as a trim or retention allows (P15).
+// Checks that the log start offset of a replica advances only as far as a trim or retention allows (P15), and that a
+// follower does not advance it before a leader (P17).
 
 import { getOrCreate } from '../../../../src/lib/base/maps.ts'
 import type { BrokerNode, ObservedCluster, ObservedReplica } from './observed-cluster.ts'
@@ -11,10 +12,11 @@ export interface RetentionHistory {
   bytesAfter(offset: number): number
 }
 
-export type RetainingReplica = Pick<ObservedReplica, 'topicId' | 'topic' | 'index' | 'config'> & {
+export type RetainingReplica = Pick<ObservedReplica, 'topicId' | 'topic' | 'index' | 'config' | 'role'> & {
+  readonly image: Pick<ObservedReplica['image'], 'isr'>
   readonly log: { readonly logStartOffset: number }
 }
-export type RetainingNode = Pick<BrokerNode, 'name'> & { readonly clock: { readonly highestWallMs: number } }
+export type RetainingNode = Pick<BrokerNode, 'id' | 'name'> & { readonly clock: { readonly highestWallMs: number } }
 
 interface Allowance {
   /** The offset before which every replica may delete, because followers adopt the log start of their leader. */
@@ -53,6 +55,11 @@ export class LogStarts {
     const from = Math.max(allowance.offset, this.trimmedEnd(name))
     allowance.offset = start
     if (start <= from) return false
+    if (replica.role === 'follower' && replica.image.isr.includes(node.id)) {
+      const text = `${node.name} is an in-sync follower and starts ${name} at ${start}, but no leader has passed ${from}`
+      this.#world.fail('retention', `P17: ${text}`)
+      return false
+    }
     const { retentionBytes, retentionMs } = allowance
     const unexpired =
       history === undefined ? from : history.lastRequiredSince(from, start, node.clock.highestWallMs - retentionMs)

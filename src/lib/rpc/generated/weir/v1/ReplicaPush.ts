@@ -15,9 +15,11 @@ export interface ReplicaPush {
   'rebuildPurgedOffset'?: (number | string | Long);
   'producerSnapshot'?: (Buffer | Uint8Array | string);
   'tierState'?: (Buffer | Uint8Array | string);
+  'mustRecreate'?: (boolean);
   '_rebuildPurgedOffset'?: "rebuildPurgedOffset";
   '_producerSnapshot'?: "producerSnapshot";
   '_tierState'?: "tierState";
+  '_mustRecreate'?: "mustRecreate";
 }
 
 export interface ReplicaPush__Output {
@@ -31,7 +33,9 @@ export interface ReplicaPush__Output {
   'rebuildPurgedOffset'?: (number);
   'producerSnapshot'?: (Buffer);
   'tierState'?: (Buffer);
+  'mustRecreate'?: (boolean);
   '_rebuildPurgedOffset'?: "rebuildPurgedOffset";
   '_producerSnapshot'?: "producerSnapshot";
   '_tierState'?: "tierState";
+  '_mustRecreate'?: "mustRecreate";
 }

@@ -14,10 +14,12 @@ export interface ReplicaSubscribe {
   'purgedOffset'?: (number | string | Long);
   'needsProducers'?: (boolean);
   'isOnlyRemote'?: (boolean);
+  'confirmedLogStart'?: (number | string | Long);
   'sendLimit'?: (number | string | Long);
   '_purgedOffset'?: "purgedOffset";
   '_needsProducers'?: "needsProducers";
   '_isOnlyRemote'?: "isOnlyRemote";
+  '_confirmedLogStart'?: "confirmedLogStart";
   '_sendLimit'?: "sendLimit";
 }
 
@@ -33,9 +35,11 @@ export interface ReplicaSubscribe__Output {
   'purgedOffset'?: (number);
   'needsProducers'?: (boolean);
   'isOnlyRemote'?: (boolean);
+  'confirmedLogStart'?: (number);
   'sendLimit'?: (number);
   '_purgedOffset'?: "purgedOffset";
   '_needsProducers'?: "needsProducers";
   '_isOnlyRemote'?: "isOnlyRemote";
+  '_confirmedLogStart'?: "confirmedLogStart";
   '_sendLimit'?: "sendLimit";
 }
