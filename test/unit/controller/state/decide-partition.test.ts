@@ -57,6 +57,13 @@ const ROWS: Readonly<Record<string, readonly Outage[]>> = {
     { state: { replicas: [2], eligible: [2] }, leader: 2 },
     { state: { replicas: [2], eligible: [] }, leader: -1 }
   ],
+  'A log starts after': [
+    { logs: { 1: { startOffset: 5 }, 2: OPEN }, leader: 2 },
+    { logs: { 1: { startOffset: 5 }, 2: {}, 3: {} }, leader: 2 },
+    // One disk may have been rolled back to before a trim.
+    { logs: { 1: { startOffset: 5 }, 2: {} }, leader: 1 },
+    { hosts: 'abb', logs: { 1: { startOffset: 5 }, 2: {}, 3: {} }, leader: 1 }
+  ],
   "The most recent log's broker": [
     { cuts: '12 13', logs: { 1: { ...OPEN, ...LONG }, 2: OPEN }, leader: 2 },
     { cuts: '12 13', logs: { 1: { ...OPEN, ...LONG }, 2: {}, 3: { condition: 'uncertain' } }, leader: 1 }

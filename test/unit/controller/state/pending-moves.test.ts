@@ -32,10 +32,10 @@ describe('the target of a superseded move', () => {
   it("occupies one of the leader's slots", () => {
     const cluster = new StateCluster().brokers(1, 2, 3, 4).topic([1, 2], [1])
     cluster.create('u', { assignment: [[1]] })
-    for (const replicas of [[3], [2, 1]]) {
+    for (const replicas of [[3], [2]]) {
       cluster.run({ kind: 'movePartitions', moves: [{ topic: 't', partition: 0, replicas }] })
     }
-    expect(cluster.partition()).to.deep.include({ adding: [3], removing: [3] })
+    expect(cluster.partition()).to.deep.include({ adding: [3], removing: [3, 1] })
     cluster.run({ kind: 'movePartitions', queue: true, moves: [{ topic: 'u', partition: 0, replicas: [4] }] })
     expect(cluster.run({ kind: 'startQueuedMoves', concurrentMax: 1, full: [] })).to.equal(0)
     expect(cluster.run({ kind: 'startQueuedMoves', concurrentMax: 2, full: [] })).to.equal(1)

@@ -142,17 +142,6 @@ describe('the election after an outage in which brokers 1 and 2 stayed eligible'
     })
   }
 
-  for (const [condition, leader] of [
-    ['open', 2],
-    ['intact', 1]
-  ] as const) {
-    it(`elects broker ${leader} if the log of broker 1 starts after an ${condition} one`, () => {
-      // A single intact log may be on a disk that was rolled back to before a trim.
-      const cluster = afterOutage([1, 2])
-      expect(cluster.compare(...reports(cluster, { 1: { startOffset: 5 }, 2: { condition } }))).to.equal(leader)
-    })
-  }
-
   it('forces no unclean election if all reports are outdated', () => {
     const cluster = afterOutage([3], true)
     expect(cluster.compare(cluster.report(3, { leaderEpoch: 0, hasTimedOut: true }))).to.equal(-1)
