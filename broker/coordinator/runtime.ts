@@ -118,7 +118,7 @@ export class CoordinatorRuntime<R, S extends Shard<R>> {
     const { brokerId, topic } = this.#deps
     const partitions = coordinatorTopic(this.#deps.image(), topic)?.partitions ?? []
     const opening = partitions.filter(({ leader }, index) => leader === brokerId && !this.#slots.has(index)).length
-    const serving = this.#servingShards()
+    const serving = this.servingShards()
     const missing = opening + this.#slots.size - serving.length
     if (missing > 0) return err('COORDINATOR_LOAD_IN_PROGRESS', `${missing} coordinator partitions are still loading`)
     const lists = serving.map((handle) => handle.call<Result<readonly T[]>>((shard) => ok(list(shard)), errFrom))
@@ -127,7 +127,7 @@ export class CoordinatorRuntime<R, S extends Shard<R>> {
 
   /** Returns the sum of `countOf` over all loaded shards. */
   sum(countOf: (shard: S) => number): number {
-    return this.#servingShards().reduce((sum, handle) => sum + handle.call(countOf, () => 0), 0)
+    return this.servingShards().reduce((sum, handle) => sum + handle.call(countOf, () => 0), 0)
   }
 
   /**
@@ -142,13 +142,16 @@ export class CoordinatorRuntime<R, S extends Shard<R>> {
     ).length
   }
 
-  #servingShards(): ShardHandle<S>[] {
-    return [...this.#slots].sort(([a], [b]) => a - b).flatMap(([, { running }]) => (running.isServing ? [running] : []))
+  /** Returns the loaded shards in partition order. */
+  servingShards(): ShardHandle<S>[] {
+    const serving: ShardSlot<R, S>[] = []
+    for (const slot of this.#slots.values()) if (slot.running.isServing) serving.push(slot)
+    return serving.sort((a, b) => a.partition.index - b.partition.index).map(({ running }) => running)
   }
 
   /** Forwards a metadata change to all loaded shards. */
   metadataChanged(delta: MetadataDelta, previous: MetadataImage, next: MetadataImage): void {
-    for (const handle of this.#servingShards())
+    for (const handle of this.servingShards())
       handle.call((shard) => {
         shard.metadataChanged(delta, previous, next)
       }, noop)

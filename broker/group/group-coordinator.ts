@@ -26,6 +26,7 @@ import type {
   ConsumerHeartbeat,
   ConsumerHeartbeatResponse,
   FetchedOffset,
+  GroupActivity,
   GroupClient,
   GroupListing,
   ClassicJoinResponse,
@@ -556,6 +557,11 @@ export class GroupCoordinator {
   /** Lists the groups that this broker coordinates and that `principal` may describe, except share groups. */
   list(principal: Principal): Result<readonly GroupListing[]> {
     return this.#listVisible(principal, (shard) => shard.list())
+  }
+
+  /** Lists the groups with committed offsets for this broker's metrics. */
+  listActivity(): Result<readonly GroupActivity[]> {
+    return this.#runtime.listAll((shard) => shard.listActivity())
   }
 
   #listVisible(

@@ -14,6 +14,7 @@ import {
   struct,
   uuid,
   NO_UUID,
+  WEIR_TAG,
   type Shape
 } from '../../src/lib/kafka/schema.ts'
 import { readFields, writeVersioned } from '../coordinator/record-bytes.ts'
@@ -55,7 +56,8 @@ export const RECORD_FORMATS: readonly RecordFormat[] = [
       metadata: string,
       commitTimestamp: int64,
       expireTimestamp: int64.from(1).to(1).or(-1),
-      topicId: uuid.from(4).tagged(0)
+      topicId: uuid.from(4).tagged(0),
+      provisionalSinceMs: int64.from(4).tagged(WEIR_TAG)
     }
   },
   {
@@ -90,7 +92,12 @@ export const RECORD_FORMATS: readonly RecordFormat[] = [
     latest: 0,
     written: 0,
     flexibleFrom: 0,
-    value: { epoch: int32, metadataHash: int64.tagged(0) }
+    value: {
+      epoch: int32,
+      metadataHash: int64.tagged(0),
+      emptySinceMs: int64.tagged(WEIR_TAG),
+      restoreEpoch: int64.tagged(WEIR_TAG + 1)
+    }
   },
   {
     kind: 'partitionMetadata',

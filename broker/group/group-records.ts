@@ -32,6 +32,8 @@ export interface CommittedOffset {
    * or -1 if none was. It shows whether the group has since continued at the source.
    */
   readonly lastCopiedOffset?: number
+  /** Set while the group is provisional (see id-limit.ts), to the time of its first commit. */
+  readonly provisionalSinceMs?: number | undefined
 }
 
 /** The state of a classic group at the end of a rebalance. */
@@ -87,6 +89,13 @@ export interface CurrentAssignment {
   readonly partitionsPendingRevocation: readonly TopicPartitions[]
 }
 
+/** When the last member left a consumer protocol group. Releases before 0.6 do not store this. */
+export interface EmptySince {
+  readonly emptySinceMs?: number | undefined
+  /** The `epochBase` of the cluster's restore at that time. A later restore starts the retention period again. */
+  readonly restoreEpoch?: number | undefined
+}
+
 /** A record of `__consumer_offsets`. In every record type, `group` is the group id. */
 export type GroupRecord =
   | ShareRecord
@@ -102,7 +111,7 @@ export type GroupRecord =
   | {
       readonly kind: 'groupEpoch'
       readonly group: string
-      readonly value: { readonly epoch: number; readonly metadataHash: number } | null
+      readonly value: ({ readonly epoch: number; readonly metadataHash: number } & EmptySince) | null
     }
   | {
       readonly kind: 'member'

@@ -7,9 +7,8 @@ import { err, errFrom, ErrorCode, fault, type Fault, type Result } from '../../s
 import { StringMap } from '../../src/lib/base/string-map.ts'
 import type { MetadataDelta } from '../../src/lib/metadata/delta.ts'
 import type { MetadataImage } from '../../src/lib/metadata/image.ts'
-import type { IdLimit } from '../coordinator/id-limit.ts'
 import type { ShardContext } from '../coordinator/shard.ts'
-import { ClassicGroup } from './classic/classic-group.ts'
+import { ClassicGroup, type ClassicGroupDependencies } from './classic/classic-group.ts'
 import { checkProtocolCount, joinErrorResponse } from './classic/classic-join.ts'
 import {
   heartbeatToConsumerGroup,
@@ -22,6 +21,7 @@ import { ConsumerGroup, type ConsumerGroupDependencies } from './consumer/consum
 import { heartbeat } from './consumer/consumer-heartbeats.ts'
 import type { ConsumerRecord } from './consumer/consumer-state.ts'
 import type { Group } from './group.ts'
+import { isLargeSubscription, type GroupLimits } from './group-sizes.ts'
 import { allowsDowngrade, classicRecordOf, upgradeRecords } from './migration.ts'
 import type { ClassicGroupRecord, GroupRecord } from './group-records.ts'
 import { RegexPermissions } from './consumer/regex-permissions.ts'
@@ -49,10 +49,8 @@ const STOPPED = fault(
 
 export class GroupRegistry {
   readonly #context: ShardContext<GroupRecord>
-  readonly #deps: ConsumerGroupDependencies
+  readonly #deps: ClassicGroupDependencies & ConsumerGroupDependencies
   readonly #expressions: TopicExpressions
-  /** Returns an error if no more groups may be created. */
-  readonly checkLimit: IdLimit
   readonly #isShareGroup: (id: string) => boolean
   readonly #groups = new StringMap<Group>()
   /** The records of classic groups that have been replayed but not yet restored as `ClassicGroup` objects. */
@@ -63,16 +61,16 @@ export class GroupRegistry {
     settings: GroupCoordinatorSettings,
     compile: (text: string) => Result<TopicPattern>,
     access: Access,
-    checkLimit: IdLimit,
+    limits: GroupLimits,
     isShareGroup: (id: string) => boolean
   ) {
     this.#isShareGroup = isShareGroup
-    this.checkLimit = checkLimit
     this.#context = context
     const permissions = new RegexPermissions(access, () => context.image())
     this.#deps = {
       context,
       settings,
+      limits,
       permissions,
       onOnlyClassic: (group) => {
         this.#downgrade(group)
@@ -94,7 +92,9 @@ export class GroupRegistry {
   /** Returns the group, creating an empty classic group if it does not exist. */
   getOrCreate(id: string): Group {
     let group = this.#groups.get(id)
-    if (group === undefined) this.#groups.set(id, (group = new ClassicGroup(this.#deps, id)))
+    if (group !== undefined) return group
+    this.#groups.set(id, (group = new ClassicGroup(this.#deps, id)))
+    this.#deps.limits.onChanged(id)
     return group
   }
 
@@ -147,6 +147,7 @@ export class GroupRegistry {
   /** Removes a group from memory. Its records, if it had any, must already be deleted. */
   remove(group: Group): void {
     if (this.#groups.get(group.id) === group) this.#groups.delete(group.id)
+    this.#deps.limits.onChanged(group.id)
     group.stop(fault('UNKNOWN_MEMBER_ID', `group ${group.id} was deleted`))
   }
 
@@ -197,8 +198,7 @@ export class GroupRegistry {
       return reject({ ...notConsumerGroup(groupId), code: ErrorCode.INCONSISTENT_GROUP_PROTOCOL })
     }
     const known = this.#groups.get(groupId)
-    const exceeded =
-      checkProtocolCount(request) ?? (known === undefined && memberId === '' ? this.checkLimit() : undefined)
+    const exceeded = checkProtocolCount(request) ?? this.#checkJoinLimits(known, request)
     if (exceeded !== undefined) return reject(exceeded)
     if (known instanceof ConsumerGroup && known.members.size > 0) {
       return joinConsumerGroup(this.#classicDeps, known, request, client)
@@ -209,6 +209,13 @@ export class GroupRegistry {
     const group = this.getOrCreate(groupId)
     assert(group instanceof ClassicGroup, 'expected a classic group, but found a group that uses the consumer protocol')
     return group.join(request, client)
+  }
+
+  #checkJoinLimits(known: Group | undefined, { groupId, memberId, protocols }: ClassicJoinRequest): Fault | undefined {
+    const { limits } = this.#deps
+    if (known === undefined) return memberId === '' ? limits.admit() : undefined
+    const isNew = known instanceof ConsumerGroup ? !known.members.has(memberId) : memberId === ''
+    return isNew || isLargeSubscription(protocols) ? limits.checkGrowth(groupId) : undefined
   }
 
   sync(request: ClassicSyncRequest, client: GroupClient): Promise<Result<ClassicSyncResponse>> {
@@ -255,6 +262,11 @@ export class GroupRegistry {
     const subscriber = this.#deps.permissions.subscriberOf(client.principal)
     const deps = { random: this.#context.random, settings: this.#deps.settings, expressions, subscriber }
     const known = this.#groups.get(groupId)
+    const isJoining =
+      request.memberEpoch === JOIN_EPOCH && !(known instanceof ConsumerGroup && known.members.has(request.memberId))
+    const mayGrow = known !== undefined && (isJoining || isLargeSubscription(request.subscribedTopicNames))
+    const tooLarge = mayGrow ? this.#deps.limits.checkGrowth(groupId) : undefined
+    if (tooLarge !== undefined) return errFrom(tooLarge)
     if (known instanceof ConsumerGroup) return heartbeat(deps, known, request, client)
     if (this.#isShareGroup(groupId)) return errFrom(notConsumerGroup(groupId))
     if (request.memberEpoch !== JOIN_EPOCH)
@@ -263,7 +275,7 @@ export class GroupRegistry {
       const upgraded = this.#upgrade(known)
       return upgraded.ok ? heartbeat(deps, upgraded.value, request, client) : upgraded
     }
-    const exceeded = known === undefined ? this.checkLimit() : undefined
+    const exceeded = known === undefined ? this.#deps.limits.admit() : undefined
     if (exceeded !== undefined) return errFrom(exceeded)
     const group = new ConsumerGroup(this.#deps, groupId)
     this.#groups.set(groupId, group)

@@ -9,11 +9,13 @@ import type { TopicPartition } from '../../src/lib/base/topic-partition.ts'
 import { isPurged } from '../../src/lib/metadata/deleted-topics.ts'
 import type { MetadataDelta } from '../../src/lib/metadata/delta.ts'
 import type { MetadataImage } from '../../src/lib/metadata/image.ts'
-import type { IdLimit } from '../coordinator/id-limit.ts'
+import { isProvisional, type IdAdmission } from '../coordinator/id-limit.ts'
 import { checkPartitionExists } from '../coordinator/partition-check.ts'
 import type { Shard, ShardContext } from '../coordinator/shard.ts'
 import { ClassicGroup } from './classic/classic-group.ts'
 import { STRING_BYTES_MAX } from './consumer/consumer-checks.ts'
+import { ConsumerGroup } from './consumer/consumer-group.ts'
+import { GroupCapacity } from './group-capacity.ts'
 import { expiredOffsets } from './offsets/offset-expiration.ts'
 import { GroupRegistry } from './group-registry.ts'
 import { CommittedOffsets, offsetTombstone, type StoredOffset } from './offsets/committed-offsets.ts'
@@ -26,6 +28,7 @@ import type {
   PartitionCommitResult,
   CommitRequest,
   FetchedOffset,
+  GroupActivity,
   GroupDescription,
   GroupListing,
   OffsetFetchRequest,
@@ -45,6 +48,8 @@ type OffsetRecord = Extract<GroupRecord, { readonly kind: 'offset' }>
 const UNSTABLE = fault('UNSTABLE_OFFSET_COMMIT', 'an open transaction has a pending offset for this partition', 'retry')
 /** The maximum number of records in one background write. */
 const BATCH_RECORDS_MAX = 1_000
+/** A longer check interval could otherwise keep a coordinator that often restarts from ever expiring anything. */
+const FIRST_EXPIRY_MS_MAX = 600_000
 
 export class GroupShard implements Shard<GroupRecord> {
   readonly #context: ShardContext<GroupRecord>
@@ -53,6 +58,7 @@ export class GroupShard implements Shard<GroupRecord> {
   readonly groups: GroupRegistry
   readonly shares: ShareGroups
   readonly mirrored: MirroredOffsets
+  readonly capacity: GroupCapacity
   readonly #offsets = new CommittedOffsets()
   readonly #pending = new PendingOffsets()
   readonly #displaced: DisplacedOffsets
@@ -65,23 +71,33 @@ export class GroupShard implements Shard<GroupRecord> {
     settings: GroupCoordinatorSettings,
     compile: (text: string) => Result<TopicPattern>,
     access: Access,
-    checkLimit: IdLimit
+    limit: IdAdmission
   ) {
     this.#context = context
     this.#settings = settings
-    this.groups = new GroupRegistry(context, settings, compile, access, checkLimit, (id) => this.shares.has(id))
+    const limits = (this.capacity = new GroupCapacity({
+      context,
+      limit,
+      offsets: this.#offsets,
+      pending: this.#pending,
+      groups: () => this.groups,
+      shares: () => this.shares
+    }))
+    this.groups = new GroupRegistry(context, settings, compile, access, limits, (id) => this.shares.has(id))
     this.shares = new ShareGroups(context, settings, {
       has: (id) => this.groups.get(id) !== undefined,
-      checkLimit
+      limits
     })
     this.#displaced = new DisplacedOffsets(context, this.#offsets, this.#pending)
     this.mirrored = new MirroredOffsets({
       context,
       groups: this.groups,
       shares: this.shares,
+      limits,
       offsets: this.#offsets,
       pending: this.#pending,
       displaced: this.#displaced,
+      retentionMs: () => settings.offsetsRetentionMs,
       checkMetadata: (metadata) => this.#checkMetadata(metadata)
     })
   }
@@ -89,6 +105,9 @@ export class GroupShard implements Shard<GroupRecord> {
   // ---- shard ------------------------------------------------------------------------------------------------
 
   replay(record: GroupRecord, offset: number): void {
+    // Most records move an offset, which need not be measured again.
+    if (record.kind !== 'offset' || this.#offsets.growthOf(record) !== 0 || this.#pending.has(record.group))
+      this.capacity.onChanged(record.group)
     if (isShareRecord(record)) return this.shares.replay(record)
     if (record.kind !== 'offset') return this.groups.replay(record)
     this.#offsets.replay(record)
@@ -96,11 +115,13 @@ export class GroupShard implements Shard<GroupRecord> {
   }
 
   replayInTransaction(producer: ProducerIdAndEpoch, record: GroupRecord, offset: number): void {
+    this.capacity.onChanged(record.group)
     if (record.kind === 'offset') this.#pending.add(producer, record, offset)
   }
 
   endTransaction(producerId: number, isCommitted: boolean): void {
     for (const { offset, record } of this.#pending.end(producerId)) {
+      this.capacity.onChanged(record.group)
       if (!isCommitted) continue
       this.replay(record, offset)
       // While the log is loading, do not create the group yet. `start` creates the groups afterward.
@@ -114,9 +135,12 @@ export class GroupShard implements Shard<GroupRecord> {
     this.shares.start()
     for (const id of this.#offsets.groups) this.groups.getOrCreate(id)
     for (const { group } of this.#pending.all) this.groups.getOrCreate(group)
+    this.capacity.start()
     this.#addMissingTopicIds()
     this.#deleteOffsetsOfDeletedTopics()
     this.#scheduleExpiry()
+    if (this.#settings.offsetsCheckIntervalMs > FIRST_EXPIRY_MS_MAX)
+      this.#context.timers.after(FIRST_EXPIRY_MS_MAX, () => this.#expire())
   }
 
   stop(): void {
@@ -195,7 +219,7 @@ export class GroupShard implements Shard<GroupRecord> {
       this.#writeInBatches([
         ...this.mirrored.renewals(group.id, due),
         ...expired.map((one) => offsetTombstone(group.id, one)),
-        ...(isExpired ? group.tombstones() : [])
+        ...(isExpired ? group.tombstones() : group instanceof ConsumerGroup ? group.missingEmptySince() : [])
       ])
       if (isExpired && !this.#offsets.has(group.id)) this.groups.remove(group)
     }
@@ -245,7 +269,16 @@ export class GroupShard implements Shard<GroupRecord> {
       return { topic, partition, fault: error }
     })
     if (records.length === 0) return ok(results)
+    const isKnown = this.groups.get(request.groupId) !== undefined
+    const mayGrow = isKnown && (producer !== undefined || records.some((one) => this.#offsets.growthOf(one) > 0))
+    const exceeded = mayGrow ? this.capacity.checkGrowth(request.groupId) : undefined
+    if (exceeded !== undefined) return errFrom(exceeded)
     this.groups.getOrCreate(request.groupId)
+    const provisionalSinceMs = this.capacity.provisionalSince(request.groupId, commitTimestamp)
+    // A client that states a retention time, or that takes over from a mirror, expects its offsets to stay.
+    if (provisionalSinceMs !== undefined && expireTimestamp < 0)
+      for (const { value } of records)
+        if (value!.lastCopiedOffset === undefined) Object.assign(value!, { provisionalSinceMs })
     const written = await this.#context.write(
       records.length <= UNCHECKED_OFFSETS_MAX ? records : indexedItems(indexPartitions(records, ({ topic }) => topic)),
       producer
@@ -274,7 +307,7 @@ export class GroupShard implements Shard<GroupRecord> {
     const namesMember = generationIdOrMemberEpoch >= 0 || memberId !== '' || groupInstanceId !== null
     const group = this.groups.get(request.groupId)
     if (group === undefined) {
-      if (generationIdOrMemberEpoch < 0) return this.groups.checkLimit()
+      if (generationIdOrMemberEpoch < 0) return this.capacity.admit()
       // Classic consumers and producers recover from ILLEGAL_GENERATION, but treat GROUP_ID_NOT_FOUND as fatal.
       const unknown = unknownGroup(request.groupId)
       return isTxnOffsetCommit || request.isClassicOnly === true
@@ -391,6 +424,17 @@ export class GroupShard implements Shard<GroupRecord> {
       groupType: type,
       protocolType
     }))
+  }
+
+  /** Lists the groups that have committed offsets. */
+  listActivity(): readonly GroupActivity[] {
+    return Array.from(this.#offsets.groups, (groupId) => {
+      const group = this.groups.get(groupId)
+      const { provisionalSinceMs } = this.#offsets.firstOf(groupId)!
+      const usedMs = Math.max(this.#offsets.lastCommitMs(groupId), group?.emptySinceMs ?? 0)
+      const hasMembers = group !== undefined && group.state !== 'Empty'
+      return { groupId, hasMembers, usedMs, isProvisional: isProvisional(provisionalSinceMs, usedMs) }
+    })
   }
 
   describe(groupId: string): GroupDescription | undefined {

@@ -13,6 +13,8 @@ export interface Group {
   readonly protocolType: string
   /** The wall-clock time at which the last member left. Undefined if the group has members or has never had any. */
   readonly emptySinceMs: number | undefined
+  /** An estimate of the group's memory without its offsets, in bytes. */
+  readonly bytes: number
   /** Returns the subscribed topics, or undefined if the subscriptions cannot be decoded and any topic may be in use. */
   subscribedTopics(): StringSet | undefined
   /**

@@ -1,9 +1,11 @@
 // Records the most recent rebalances of a group, to help operators diagnose a group that keeps rebalancing.
 
 import type { Clock, Metrics } from '../../src/lib/ports.ts'
+import { stringBytes } from '../coordinator/heap-size.ts'
 import type { RebalanceSummary, RebalanceCause } from './requests.ts'
 
 const HISTORY_MAX = 20
+const ENTRY_BYTES = 200
 
 export class RebalanceHistory {
   readonly #clock: Clock
@@ -14,6 +16,11 @@ export class RebalanceHistory {
   constructor({ clock, metrics }: { readonly clock: Clock; readonly metrics: Metrics }) {
     this.#clock = clock
     this.#metrics = metrics
+  }
+
+  /** An estimate of the memory that the history uses. */
+  get bytes(): number {
+    return this.#completed.reduce((sum, { memberId }) => sum + ENTRY_BYTES + stringBytes(memberId), 0)
   }
 
   /** Records the start of a rebalance. Does nothing if a rebalance is already in progress. */

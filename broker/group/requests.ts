@@ -209,6 +209,16 @@ export type GroupType = 'classic' | 'consumer' | 'share'
 export type GroupState =
   'PreparingRebalance' | 'CompletingRebalance' | 'Stable' | 'Dead' | 'Empty' | 'Assigning' | 'Reconciling'
 
+/** How much a group with committed offsets is in use. */
+export interface GroupActivity {
+  readonly groupId: string
+  readonly hasMembers: boolean
+  /** See id-limit.ts. */
+  readonly isProvisional: boolean
+  /** The wall-clock time at which the group last committed an offset or lost its last member. */
+  readonly usedMs: number
+}
+
 export interface GroupListing {
   readonly groupId: string
   readonly protocolType: string

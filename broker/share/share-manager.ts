@@ -15,6 +15,7 @@ import {
 } from '../../src/lib/base/error-code.ts'
 import type { JobState } from '../../src/lib/base/job-state.ts'
 import { LogThrottle } from '../../src/lib/base/log-throttle.ts'
+import { RESERVE_SHARES, type TableBudget } from '../../src/lib/base/memory/table-budget.ts'
 import { NODE, type Principal } from '../../src/lib/base/principal.ts'
 import { Priority } from '../../src/lib/base/scheduler.ts'
 import { StringMap } from '../../src/lib/base/string-map.ts'
@@ -44,10 +45,13 @@ export type ShareManagerDependencies = Omit<
   SharePartitionDependencies,
   'batchCache' | 'loadedHolds' | 'nextTick' | 'mayWarn'
 > &
-  Pick<DeliveryGateDependencies, 'requestPermits'>
+  Pick<DeliveryGateDependencies, 'requestPermits'> & { readonly tables: TableBudget }
 
 const SWEEP_MS = 10_000
 const SWEPT_PER_TURN = 200
+/** The measured memory of a share partition without jobs. */
+const PARTITION_BYTES = 16_000
+const EVICT_EVERY_MS = 1_000
 const WARN_EVERY_MS = 10_000
 /** After a share partition has failed to load, requests get the same error for this long. */
 const LOAD_FAULT_MS = 200
@@ -78,10 +82,22 @@ export class ShareManager implements Shares, JobViews {
   #tick: Promise<void> | undefined
   #sweep: Timer | undefined
   #isClosed = false
+  readonly #tables: TableBudget
+  #evictedMs = -Infinity
 
   constructor(deps: ShareManagerDependencies) {
     const warnings = new LogThrottle<string>(WARN_EVERY_MS)
     this.#boundary = new ErrorBoundary(deps, { task: 'share partitions' })
+    this.#tables = deps.tables
+    const partitions = this.#partitions
+    deps.tables.add('sharePartitions', {
+      get entries() {
+        return partitions.size
+      },
+      get bytes() {
+        return partitions.size * PARTITION_BYTES
+      }
+    })
     this.#deps = {
       ...deps,
       batchCache: this.batchCache,
@@ -276,11 +292,42 @@ export class ShareManager implements Shares, JobViews {
     if (known?.isClosed === false) return ok(known)
     const failure = known?.loadFault(found.value, this.#deps.clock.monotonicMs() - LOAD_FAULT_MS)
     if (failure !== undefined) return errFrom(asLeadershipFault(failure))
+    const exceeded = known === undefined ? this.#makeRoom() : undefined
+    if (exceeded !== undefined) return errFrom(exceeded)
     const share = new SharePartition(this.#deps, groupId, found.value, protocol)
     this.#partitions.set(key, share)
     this.#gates.set(share, new DeliveryGate(this.#deps, this.#boundary, groupId, share))
     this.#scheduleSweep()
     return ok(share)
+  }
+
+  /** Unloads unused share partitions ahead of the sweep if memory is short. Returns an error if that does not suffice. */
+  #makeRoom(): Fault | undefined {
+    const tables = this.#tables
+    if (tables.hasRoom('sharePartitions')) return undefined
+    const nowMs = this.#deps.clock.monotonicMs()
+    if (nowMs - this.#evictedMs >= EVICT_EVERY_MS) {
+      this.#evictedMs = nowMs
+      let count = 0
+      for (const [key, share] of this.#partitions) {
+        if (this.#unloadIfUnused(key, share) && ++count === SWEPT_PER_TURN) break
+      }
+      tables.countEvictions('sharePartitions', count)
+    }
+    // A new leader cannot tell the queues that it takes over from new ones, so all of them may use the reserve.
+    if (tables.hasRoom('sharePartitions', tables.limitBytes('sharePartitions') * RESERVE_SHARES)) return undefined
+    tables.countRejection('sharePartitions')
+    return fault(
+      'COORDINATOR_NOT_AVAILABLE',
+      `this broker already has ${this.#partitions.size} queue partitions in use (limit: ${tables.memoryLimitText})`,
+      'use fewer queues or partitions, or increase memory.budget.bytes'
+    )
+  }
+
+  #unloadIfUnused(key: string, share: SharePartition): boolean {
+    const isViewed = (this.#viewedUntilMs.get(share) ?? -Infinity) > this.#deps.clock.monotonicMs()
+    if (share.isUnused && !isViewed) share.close(UNLOADED)
+    return share.isClosed && this.#partitions.delete(key)
   }
 
   #scheduleSweep(): void {
@@ -294,11 +341,7 @@ export class ShareManager implements Shares, JobViews {
     const end = from + SWEPT_PER_TURN
     for (const key of keys.slice(from, end)) {
       const share = this.#partitions.get(key)
-      if (share === undefined) continue
-      const isViewed = (this.#viewedUntilMs.get(share) ?? -Infinity) > this.#deps.clock.monotonicMs()
-      if (share.isUnused && !isViewed) share.close(UNLOADED)
-      if (share.isClosed) this.#partitions.delete(key)
-      else share.verify()
+      if (share !== undefined && !this.#unloadIfUnused(key, share)) share.verify()
     }
     if (end < keys.length) this.#boundary.schedule({ priority: Priority.client, run: () => this.#sweepFrom(keys, end) })
     else if (this.#partitions.size > 0) this.#scheduleSweep()

@@ -2,11 +2,11 @@
 
 import { ByteReader } from '../../src/lib/base/bytes.ts'
 import { err, ok, type Result } from '../../src/lib/base/error-code.ts'
-import { int16, int32, int64, int8, list, string, type Received } from '../../src/lib/kafka/schema.ts'
+import { int16, int32, int64, int8, list, string, WEIR_TAG, type Received } from '../../src/lib/kafka/schema.ts'
 import { readFields, writeVersioned } from '../coordinator/record-bytes.ts'
 import type { RecordCodec } from '../coordinator/shard.ts'
 import { listJoinedEpochs } from './joined-epochs.ts'
-import { STATUSES, type TransactionRecord, type TransactionState } from './transaction-records.ts'
+import { NO_PARTITIONS, STATUSES, type TransactionRecord, type TransactionState } from './transaction-records.ts'
 
 const KEY_VERSION = 0
 const VALUE_VERSION = 1
@@ -31,7 +31,8 @@ const VALUE = {
   }).nullable(),
   transactionLastUpdateTimestampMs: int64,
   transactionStartTimestampMs: int64,
-  clientTransactionVersion: int16.from(1).tagged(2)
+  clientTransactionVersion: int16.from(1).tagged(2),
+  provisionalSinceMs: int64.from(1).tagged(WEIR_TAG)
 }
 
 export const transactionCodec: RecordCodec<TransactionRecord> = {
@@ -65,13 +66,14 @@ export const transactionCodec: RecordCodec<TransactionRecord> = {
         nextProducerId: fields.nextProducerId ?? -1,
         timeoutMs: fields.transactionTimeoutMs,
         status,
-        partitions: new Map(
-          fields.transactionPartitions?.map(({ partitionIds, topic }) => [topic, new Set(partitionIds)])
-        ),
+        partitions: fields.transactionPartitions?.length
+          ? new Map(fields.transactionPartitions.map(({ partitionIds, topic }) => [topic, new Set(partitionIds)]))
+          : NO_PARTITIONS,
         ...joinedEpochsIn(fields),
         bumpsEpoch: (fields.clientTransactionVersion ?? 0) >= EPOCH_BUMP_VERSION,
         lastUpdateMs: fields.transactionLastUpdateTimestampMs,
-        startMs: fields.transactionStartTimestampMs
+        startMs: fields.transactionStartTimestampMs,
+        ...(fields.provisionalSinceMs !== undefined && { provisionalSinceMs: fields.provisionalSinceMs })
       }
     })
   }
@@ -105,7 +107,8 @@ function fieldsOf(state: TransactionState): Readonly<Record<string, unknown>> {
           })),
     transactionLastUpdateTimestampMs: state.lastUpdateMs,
     transactionStartTimestampMs: state.startMs,
-    clientTransactionVersion: state.bumpsEpoch ? EPOCH_BUMP_VERSION : undefined
+    clientTransactionVersion: state.bumpsEpoch ? EPOCH_BUMP_VERSION : undefined,
+    provisionalSinceMs: state.provisionalSinceMs
   }
 }
 

@@ -14,6 +14,8 @@ export type TransactionStatus = (typeof STATUSES)[number]
 /** The partitions of a transaction: a set of partition indexes for each topic name. */
 export type TransactionPartitions = ReadonlyMap<string, ReadonlySet<number>>
 
+export const NO_PARTITIONS: TransactionPartitions = new Map()
+
 /** The joined epochs (see joined-epochs.ts) by topic name and partition. A missing one is 0. */
 export type JoinedEpochs = ReadonlyMap<string, ReadonlyMap<number, number>>
 
@@ -33,6 +35,8 @@ export interface TransactionState {
   readonly bumpsEpoch: boolean
   readonly lastUpdateMs: number
   readonly startMs: number
+  /** The time at which the id was registered, if it was provisional then (see id-limit.ts). */
+  readonly provisionalSinceMs?: number | undefined
 }
 
 export interface TransactionRecord {

@@ -4,16 +4,16 @@
 
 import { sleep } from '../../src/lib/base/async.ts'
 import { every } from '../../src/lib/base/background-task.ts'
-import { err, errFrom, fault, ok, type Fault, type Result } from '../../src/lib/base/error-code.ts'
+import { err, errFrom, ErrorCode, fault, ok, type Fault, type Result } from '../../src/lib/base/error-code.ts'
+import { supports } from '../../src/lib/base/features.ts'
 import type { ProducerIdAndEpoch } from '../../src/lib/base/producer-id-and-epoch.ts'
-import { StringMap } from '../../src/lib/base/string-map.ts'
 import type { TopicPartition } from '../../src/lib/base/topic-partition.ts'
-import type { Timer } from '../../src/lib/ports.ts'
-import type { IdLimit } from '../coordinator/id-limit.ts'
+import type { IdAdmission, LimitedShard } from '../coordinator/id-limit.ts'
 import type { Shard, ShardContext, ShardWrite } from '../coordinator/shard.ts'
 import { CommitGate, type CommitHold } from './commit-gate.ts'
 import { joinedEpochOf, newJoinedEpochs, withJoinedEpochs } from './joined-epochs.ts'
 import type { MarkerWriter } from './markers.ts'
+import { isOpen, TransactionIds, type TransactionEntry } from './transaction-ids.ts'
 import type { TransactionRecord, TransactionState } from './transaction-records.ts'
 import {
   prepareFenceAndAbort,
@@ -42,33 +42,16 @@ export interface TransactionSettings {
 export interface TransactionShardDependencies {
   readonly settings: TransactionSettings
   readonly markers: MarkerWriter
-  /** Returns an error if no more transactional ids may be registered. */
-  readonly checkLimit: IdLimit
+  readonly limit: IdAdmission
   newProducerId(): Promise<Result<number>>
 }
 
 const RETRY_MS = 50
 /** How long a request waits for the previous transaction to complete before the client is told to retry. */
 const COMPLETION_WAIT_MS = 1_000
-const EXPIRY_CHECK_MS = 3_600_000
+/** Short, so that ids also expire on a coordinator that often restarts. */
+const EXPIRY_CHECK_MS = 60_000
 const TOMBSTONES_MAX = 1_000
-
-/** The in-memory state of one transactional id. */
-interface TransactionEntry {
-  readonly id: string
-  state: TransactionState
-  /** The producer epoch before the last bump. It is still accepted in a retry of the request that caused the bump. */
-  previousEpoch: number
-  timer: Timer | undefined
-  /** The monotonic time at which the open transaction times out. */
-  deadlineMs?: number | undefined
-  /** The metadata offset at which the last transaction began, or undefined if that was before the shard was loaded. */
-  beganAt?: number
-  /** If set, the id expires once its transaction is complete. */
-  isRetired?: true
-  /** Callbacks of the requests that are waiting for the previous transaction to complete. */
-  completionWaiters: (() => void)[]
-}
 
 export interface TransactionListing {
   readonly transactionalId: string
@@ -78,7 +61,7 @@ export interface TransactionListing {
 export class TransactionShard implements Shard<TransactionRecord> {
   readonly #context: ShardContext<TransactionRecord>
   readonly #deps: TransactionShardDependencies
-  readonly #transactions = new StringMap<TransactionEntry>()
+  readonly #transactions: TransactionIds
   readonly #commits = new CommitGate()
   /** The number of lost offsets that follow each state in the log. */
   readonly #lostAfter = new WeakMap<TransactionState, number>()
@@ -86,16 +69,17 @@ export class TransactionShard implements Shard<TransactionRecord> {
   constructor(context: ShardContext<TransactionRecord>, deps: TransactionShardDependencies) {
     this.#context = context
     this.#deps = deps
+    this.#transactions = new TransactionIds(context, () => deps.settings.expirationMs)
+  }
+
+  get capacity(): LimitedShard {
+    return this.#transactions
   }
 
   // ---- shard ------------------------------------------------------------------------------------------------
 
-  replay({ transactionalId: id, value }: TransactionRecord): void {
-    const known = this.#transactions.get(id)
-    if (value === null) this.#transactions.delete(id)
-    else if (known === undefined) {
-      this.#transactions.set(id, { id, state: value, previousEpoch: -1, timer: undefined, completionWaiters: [] })
-    } else known.state = value
+  replay(record: TransactionRecord): void {
+    this.#transactions.replay(record)
   }
 
   replayLoss(count: number): void {
@@ -125,7 +109,7 @@ export class TransactionShard implements Shard<TransactionRecord> {
       this.#context.logger.warn('aborting a transaction whose state may be lost', { transactionalId: id })
       transaction.state = { ...state, status: 'Ongoing' }
       this.#context.spawn(this.#abort(transaction))
-    } else if (checkNotCompleting(state) === undefined) this.#transactions.delete(id)
+    } else if (checkNotCompleting(state) === undefined) this.#transactions.replay({ transactionalId: id, value: null })
     else this.#onStateChanged(transaction)
   }
 
@@ -247,8 +231,10 @@ export class TransactionShard implements Shard<TransactionRecord> {
   }
 
   /** Writes the new state. If the append fails, `transaction.state` is unchanged when this call returns. */
-  #save(transaction: TransactionEntry, state: TransactionState): ShardWrite {
+  #save(transaction: TransactionEntry, next: TransactionState): ShardWrite {
     const { id, state: before } = transaction
+    // An eviction fences only the current producer id, so an id that has had another one must stay.
+    const state = next.producerId === before.producerId ? next : { ...next, provisionalSinceMs: undefined }
     const write = this.#context.write([{ transactionalId: id, value: state }])
     if (write.isAppended) {
       if (state.status === 'Ongoing' && before.status !== 'Ongoing') transaction.beganAt = this.#context.image().offset
@@ -261,8 +247,7 @@ export class TransactionShard implements Shard<TransactionRecord> {
   #expire(): void {
     const beforeMs = this.#context.clock.wallMs() - this.#deps.settings.expirationMs
     const expired = [...this.#transactions.values()].filter(
-      ({ state }) =>
-        state.lastUpdateMs < beforeMs && state.status !== 'Ongoing' && checkNotCompleting(state) === undefined
+      ({ state }) => state.lastUpdateMs < beforeMs && !isOpen(state)
     )
     for (let at = 0; at < expired.length; at += TOMBSTONES_MAX) {
       const batch = expired.slice(at, at + TOMBSTONES_MAX)
@@ -290,8 +275,8 @@ export class TransactionShard implements Shard<TransactionRecord> {
         `invalid transaction timeout of ${timeoutMs} ms: expected 1 to ${timeoutMaxMs} ms (transaction.max.timeout.ms)`
       )
     }
-    const transaction = this.#transactions.get(id)
-    if (transaction === undefined) return this.#registerTransactionalId(id, timeoutMs)
+    const transaction = this.#transactions.use(id)
+    if (transaction === undefined) return this.#registerTransactionalId(id, timeoutMs, expected)
     if (transaction.state.status === 'Ongoing' && isExpectedProducer(transaction, expected)) {
       const written = await this.#abort(transaction)
       if (!written.ok) return written
@@ -333,14 +318,24 @@ export class TransactionShard implements Shard<TransactionRecord> {
     return this.#producerAfter(replication, transaction)
   }
 
-  async #registerTransactionalId(id: string, timeoutMs: number): Promise<Result<ProducerIdAndEpoch>> {
+  async #registerTransactionalId(
+    id: string,
+    timeoutMs: number,
+    expected: ProducerIdAndEpoch | undefined
+  ): Promise<Result<ProducerIdAndEpoch>> {
     const newId = await this.#deps.newProducerId()
     if (!newId.ok) return newId
-    if (this.#transactions.has(id))
+    if (this.#transactions.get(id) !== undefined)
       return err('CONCURRENT_TRANSACTIONS', 'another producer is concurrently using this transactional id', 'retry')
-    const exceeded = this.#deps.checkLimit()
-    if (exceeded !== undefined) return errFrom(exceeded)
-    const value = initialState(newId.value, timeoutMs, this.#context.clock.wallMs())
+    const { limit } = this.#deps
+    const error = (expected && this.#transactions.checkNotEvicted(expected)) ?? limit.admit()
+    if (error !== undefined) return errFrom(error)
+    const nowMs = this.#context.clock.wallMs()
+    const isProvisional = supports(this.#context.image(), 'idEviction') && limit.isCrowded(false)
+    const value = {
+      ...initialState(newId.value, timeoutMs, nowMs),
+      ...(isProvisional && { provisionalSinceMs: nowMs })
+    }
     const written = await this.#context.write([{ transactionalId: id, value }]).replication
     return written.ok ? ok(producerOf(value)) : written
   }
@@ -362,11 +357,14 @@ export class TransactionShard implements Shard<TransactionRecord> {
     producer: ProducerIdAndEpoch,
     topicPartitions: readonly TopicPartition[]
   ): Promise<Fault | undefined> {
-    const transaction = this.#transactions.get(id)
+    const transaction = this.#transactions.use(id)
     if (transaction === undefined) return unknownProducer(id)
     await this.#awaitCompletion(transaction)
     const next = prepareAddPartitions(id, transaction.state, producer, topicPartitions, this.#context.clock.wallMs())
     if (!next.ok) return next.fault
+    const exceeded = next.value === transaction.state ? undefined : this.#deps.limit.checkGrowth(transaction.bytes)
+    // Clients retry this error, and the memory is released when other transactions complete.
+    if (exceeded !== undefined) return { ...exceeded, code: ErrorCode.CONCURRENT_TRANSACTIONS }
     const joined = newJoinedEpochs(this.#context.image(), transaction.state, topicPartitions)
     const written = await (next.value === transaction.state
       ? this.#context.readBarrier()
@@ -423,7 +421,7 @@ export class TransactionShard implements Shard<TransactionRecord> {
 
   /** Handles EndTxn. Resolves when the decision is replicated; the markers are written afterward. */
   async end(id: string, end: EndTxnRequest): Promise<Result<ProducerIdAndEpoch>> {
-    const transaction = this.#transactions.get(id)
+    const transaction = this.#transactions.use(id)
     if (transaction === undefined) return errFrom(unknownProducer(id))
     await this.#awaitCompletion(transaction)
     const { state } = transaction
@@ -438,10 +436,6 @@ export class TransactionShard implements Shard<TransactionRecord> {
   }
 
   // ---- administration ---------------------------------------------------------------------------------------
-
-  get size(): number {
-    return this.#transactions.size
-  }
 
   drainCommits(): Promise<unknown> {
     return this.#commits.drain()
@@ -459,7 +453,7 @@ export class TransactionShard implements Shard<TransactionRecord> {
   /** Yields the wall-clock start time of each transaction that is open, or whose markers are being written. */
   *openSinceMs(): Iterable<number> {
     for (const { state } of this.#transactions.values()) {
-      if (state.status === 'Ongoing' || checkNotCompleting(state) !== undefined) yield state.startMs
+      if (isOpen(state)) yield state.startMs
     }
   }
 

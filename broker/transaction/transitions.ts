@@ -6,11 +6,10 @@
 import { err, errFrom, fault, ok, type Fault, type Result } from '../../src/lib/base/error-code.ts'
 import type { ProducerIdAndEpoch } from '../../src/lib/base/producer-id-and-epoch.ts'
 import type { TopicPartition } from '../../src/lib/base/topic-partition.ts'
-import type { TransactionPartitions, TransactionState } from './transaction-records.ts'
+import { NO_PARTITIONS, type TransactionState } from './transaction-records.ts'
 
 /** The last epoch in which a producer may begin a transaction. The epoch after it is reserved for markers. */
 const EPOCH_MAX = 32_766
-const NO_PARTITIONS: TransactionPartitions = new Map()
 
 const concurrentTransaction = (outcome: string): Fault =>
   fault('CONCURRENT_TRANSACTIONS', `the previous transaction is still being ${outcome}`, 'retry')

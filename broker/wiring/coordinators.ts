@@ -76,14 +76,15 @@ export async function createCoordinators(
     if (previous.restore === undefined && next.restore !== undefined) producerIds.discardBlock()
     return Promise.resolve()
   })
-  const groupShards = createGroupRuntime(config, ports, image, access)
+  const groupShards = createGroupRuntime(config, ports, image, access, memory.tables)
   const transactionShards = createTransactionRuntime(config, ports, {
     brokerCalls,
     calls: adminCalls,
     brokerId,
     link,
     image,
-    producerIds
+    producerIds,
+    tables: memory.tables
   })
   const barrier = new MetadataBarrier({ calls: adminCalls, clock, timers, image })
   const schemas = createSchemaRegistry(config, ports, membership, replicas, {
@@ -107,7 +108,14 @@ export async function createCoordinators(
     { brokerId, clock, timers, logger, onInternalError, calls: adminCalls, image },
     [...hosted.map(({ topic }) => topic), ...DEAD_JOBS_NAMES.map((name) => deadJobsTopic(name, config))]
   )
-  const shares = createShares(config, ports, membership, { access, groups, internalTopics, pendingMarks, replicas })
+  const shares = createShares(config, ports, membership, {
+    access,
+    groups,
+    internalTopics,
+    pendingMarks,
+    replicas,
+    tables: memory.tables
+  })
   memory.caches.addBorrowing('queueBatchCache', shares.batchCache)
   memory.caches.addBorrowing('deadLetterCache', shares.letters.cache)
   return {

@@ -1,13 +1,14 @@
 // Creates the group coordinator runtime and the definition of its internal topic from the broker configuration.
 
 import type { Access } from '../../src/lib/access/authorizer.ts'
+import type { TableBudget } from '../../src/lib/base/memory/table-budget.ts'
 import type { BrokerConfig, GroupKeyName } from '../../src/lib/config/keys.ts'
 import { internalPolicy } from '../../src/lib/metadata/coordinator-topic.ts'
 import type { MetadataImage } from '../../src/lib/metadata/image.ts'
 import { OFFSETS_TOPIC } from '../../src/lib/metadata/topic-name.ts'
 import type { Ports } from '../../src/lib/ports.ts'
 import type { MissingTopic } from '../cluster/topic-creation.ts'
-import { createIdLimit } from '../coordinator/id-limit.ts'
+import { IdLimit } from '../coordinator/id-limit.ts'
 import { CoordinatorRuntime } from '../coordinator/runtime.ts'
 import { GroupShard } from '../group/group-shard.ts'
 import { recordCodec } from '../group/group-record-codec.ts'
@@ -22,19 +23,18 @@ export function createGroupRuntime(
   config: BrokerConfig,
   ports: Ports,
   image: () => MetadataImage,
-  access: Access
+  access: Access,
+  tables: TableBudget
 ): CoordinatorRuntime<GroupRecord, GroupShard> {
   const { clock, timers, random, logger, metrics, onInternalError } = ports
   const settings = groupSettings(config, image)
-  const limit = createIdLimit(
+  const limit = new IdLimit(
     {
-      noun: 'groups',
-      setting: 'max.groups',
-      get max() {
-        return config['max.groups']
-      },
+      table: 'groups',
+      tables,
       error: 'GROUP_MAX_SIZE_REACHED',
-      count: () => runtime.sum(({ groups, shares }) => groups.size + shares.size)
+      max: () => config['max.groups'],
+      shards: () => runtime.servingShards()
     },
     ports
   )

@@ -2,6 +2,7 @@
 
 import type { Access } from '../../src/lib/access/authorizer.ts'
 import { DAY_MS, MIB } from '../../src/lib/config/key.ts'
+import type { TableBudget } from '../../src/lib/base/memory/table-budget.ts'
 import type { BrokerConfig } from '../../src/lib/config/keys.ts'
 import { internalPolicy } from '../../src/lib/metadata/coordinator-topic.ts'
 import type { Ports } from '../../src/lib/ports.ts'
@@ -33,13 +34,15 @@ export function createShares(
     groups,
     internalTopics,
     pendingMarks,
-    replicas
+    replicas,
+    tables
   }: {
     readonly access: Access
     readonly groups: GroupCoordinator
     readonly internalTopics: InternalTopics
     readonly pendingMarks: PendingMarks
     readonly replicas: ReplicaManager
+    readonly tables: TableBudget
   }
 ): ShareManager {
   replicas.jobTopics = new JobTopicMarker({
@@ -63,6 +66,7 @@ export function createShares(
     access,
     replicas,
     image,
+    tables,
     recompress: replicas.recompress,
     recordJobLoss: createJobLossRecorder({ brokerEpoch, brokerId, link }),
     parkedMemory: { usedBytes: 0, maxBytes: () => config['group.share.waiting.max.bytes'] },

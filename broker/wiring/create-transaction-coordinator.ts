@@ -1,6 +1,7 @@
 // Creates the transaction coordinator runtime and the definition of its internal topic from the broker configuration.
 
 import { errFrom, ErrorCode, ok, WeirError, type Result } from '../../src/lib/base/error-code.ts'
+import type { TableBudget } from '../../src/lib/base/memory/table-budget.ts'
 import { NODE } from '../../src/lib/base/principal.ts'
 import type { BrokerConfig } from '../../src/lib/config/keys.ts'
 import { internalPolicy } from '../../src/lib/metadata/coordinator-topic.ts'
@@ -8,7 +9,7 @@ import { TRANSACTIONS_TOPIC } from '../../src/lib/metadata/topic-name.ts'
 import type { Ports } from '../../src/lib/ports.ts'
 import type { ProducerIdManager } from '../cluster/producer-id-manager.ts'
 import type { MissingTopic } from '../cluster/topic-creation.ts'
-import { createIdLimit } from '../coordinator/id-limit.ts'
+import { IdLimit } from '../coordinator/id-limit.ts'
 import { CoordinatorRuntime } from '../coordinator/runtime.ts'
 import { createMarkerWriter, type MarkerWriterDependencies } from '../transaction/markers.ts'
 import { transactionCodec } from '../transaction/transaction-record-codec.ts'
@@ -19,6 +20,7 @@ const PRODUCER_ID_TIMEOUT_MS = 2_000
 
 export interface TransactionRuntimeDependencies extends MarkerWriterDependencies {
   readonly producerIds: ProducerIdManager
+  readonly tables: TableBudget
 }
 
 export function createTransactionRuntime(
@@ -31,15 +33,13 @@ export function createTransactionRuntime(
   const shardDeps = {
     markers: createMarkerWriter(parts, random),
     newProducerId: () => newProducerId(producerIds),
-    checkLimit: createIdLimit(
+    limit: new IdLimit(
       {
-        noun: 'transactional ids',
-        setting: 'max.transactional.ids',
-        get max() {
-          return config['max.transactional.ids']
-        },
+        table: 'transactionalIds',
+        tables: parts.tables,
         error: 'POLICY_VIOLATION',
-        count: () => runtime.sum(({ size }) => size)
+        max: () => config['max.transactional.ids'],
+        shards: () => runtime.servingShards()
       },
       ports
     ),

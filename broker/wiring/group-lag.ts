@@ -13,12 +13,17 @@ import type { GroupCoordinator } from '../group/group-coordinator.ts'
 const INTERVAL_MS = 10_000
 const CALL_TIMEOUT_MS = 5_000
 /**
- * The maximum number of groups whose lag is exported as metrics. This limits the number of time series. The lag of the
- * other groups is available from `weir group describe`.
+ * Limits the number of time series, the length of their labels and the work of a measurement. A group is left out if
+ * the groups before it have reached a limit. `weir group describe` shows the lag of any group.
  */
-const GROUPS_MAX = 1_000
-/** The maximum number of partitions whose lag is requested in one measurement. */
-const PARTITIONS_MAX = 10_000
+const LIMITS = {
+  active: { groups: 10_000, partitions: 100_000, characters: 2_000_000 },
+  idle: { groups: 1_000, partitions: 10_000, characters: 2_000_000 }
+}
+/** The maximum numbers of groups and of partitions that are requested at once. */
+const GROUPS_PER_STEP = 100
+const PARTITIONS_PER_CALL = 10_000
+const OMITTED = 'weir_group_lag_omitted_groups'
 const RECORDS = 'weir_group_lag_records'
 const AGE = 'weir_group_lag_ms'
 
@@ -35,6 +40,12 @@ export interface GroupLagDependencies extends BoundaryDependencies {
 interface LagLabels extends Readonly<Record<string, string>> {
   readonly group: string
   readonly topic: string
+}
+interface GroupOffset {
+  readonly group: string
+  readonly topic: string
+  readonly partition: number
+  readonly offset: number
 }
 interface GroupTopicLag {
   readonly labels: LagLabels
@@ -78,10 +89,14 @@ export class GroupLagMetrics {
   async #lags(): Promise<ReadonlyMap<string, GroupTopicLag>> {
     const { brokerCalls, clock } = this.#deps
     const committed = await this.#committed()
-    const found = await brokerCalls.callLeaders(methods.data.describeLag, committed, {
-      principal: NODE,
-      timeoutMs: CALL_TIMEOUT_MS
-    })
+    const calls = []
+    for (let at = 0; at < committed.length; at += PARTITIONS_PER_CALL) {
+      const part = committed.slice(at, at + PARTITIONS_PER_CALL)
+      calls.push(
+        brokerCalls.callLeaders(methods.data.describeLag, part, { principal: NODE, timeoutMs: CALL_TIMEOUT_MS })
+      )
+    }
+    const found = (await Promise.all(calls)).flat()
     const lags = new StringMap<GroupTopicLag>()
     const nowMs = clock.wallMs()
     for (const [index, { group, offset, topic }] of committed.entries()) {
@@ -99,22 +114,40 @@ export class GroupLagMetrics {
     return lags
   }
 
-  async #committed() {
-    const { groups } = this.#deps
-    const listed = groups.list(NODE)
-    const groupIds = listed.ok ? listed.value.slice(0, GROUPS_MAX).map(({ groupId }) => groupId) : []
-    const fetched = await Promise.all(
-      groupIds.map((groupId) =>
-        groups.fetchOffsets({ groupId, memberId: null, memberEpoch: -1, partitions: null }, NODE)
-      )
+  /** Returns the offsets of the groups with members, and then those of the most recently used other groups. */
+  async #committed(): Promise<readonly GroupOffset[]> {
+    const listed = this.#deps.groups.listActivity()
+    const all = (listed.ok ? listed.value : []).toSorted(
+      (a, b) =>
+        Number(a.isProvisional) - Number(b.isProvisional) ||
+        (b.hasMembers ? 0 : b.usedMs) - (a.hasMembers ? 0 : a.usedMs)
     )
-    const found: { group: string; topic: string; partition: number; offset: number }[] = []
-    for (const [index, offsets] of fetched.entries()) {
-      if (!offsets.ok) continue
-      if (found.length + offsets.value.length > PARTITIONS_MAX) break
-      const group = groupIds[index]!
-      for (const { offset, partition, topic } of offsets.value) found.push({ group, topic, partition, offset })
+    const idsOf = (isActive: boolean) =>
+      all.filter(({ hasMembers }) => hasMembers === isActive).map(({ groupId }) => groupId)
+    return [...(await this.#offsetsOf(idsOf(true), 'active')), ...(await this.#offsetsOf(idsOf(false), 'idle'))]
+  }
+
+  async #offsetsOf(groupIds: readonly string[], state: keyof typeof LIMITS): Promise<readonly GroupOffset[]> {
+    const { groups, metrics } = this.#deps
+    const limits = LIMITS[state]
+    const found: GroupOffset[] = []
+    let [count, characters] = [0, 0]
+    const hasRoom = () => count < limits.groups && found.length < limits.partitions && characters < limits.characters
+    while (count < groupIds.length && hasRoom()) {
+      const step = groupIds.slice(count, count + GROUPS_PER_STEP)
+      const fetched = await Promise.all(
+        step.map((groupId) => groups.fetchOffsets({ groupId, memberId: null, memberEpoch: -1, partitions: null }, NODE))
+      )
+      for (const [index, group] of step.entries()) {
+        if (!hasRoom()) break
+        const result = fetched[index]!
+        const offsets = result.ok ? result.value : []
+        for (const { offset, partition, topic } of offsets) found.push({ group, topic, partition, offset })
+        characters += group.length * new Set(offsets.map(({ topic }) => topic)).size
+        count++
+      }
     }
+    metrics.gauge(OMITTED, groupIds.length - count, { state })
     return found
   }
 }

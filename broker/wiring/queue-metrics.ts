@@ -17,7 +17,7 @@ import type { ClusterMembership } from './membership.ts'
 import { createShareSettings } from './share-settings.ts'
 
 const TIMEOUT_MS = 10_000
-/** The maximum number of queues in one measurement, which limits the number of time series. */
+/** The maximum number of queues in one measurement, which limits the number of time series. Those with members come first. */
 const QUEUES_MAX = 1_000
 const WARN_EVERY_MS = 60_000
 
@@ -54,7 +54,10 @@ export class QueueMetrics {
   async measure(): Promise<void> {
     const deps = this.#deps
     const listed = deps.groups.listShareGroups(NODE)
-    const groupIds = listed.ok ? listed.value.slice(0, QUEUES_MAX).map(({ groupId }) => groupId) : []
+    const groupIds = (listed.ok ? listed.value : [])
+      .toSorted((a, b) => Number(a.groupState === 'Empty') - Number(b.groupState === 'Empty'))
+      .slice(0, QUEUES_MAX)
+      .map(({ groupId }) => groupId)
     // A queue whose coordinator is unavailable has no series, and does not affect the others.
     const stored = (await readQueues(deps, groupIds, NODE)).flatMap((found) => (found.ok ? [found.value] : []))
     const queues = await inspectQueues(deps, stored, TIMEOUT_MS)

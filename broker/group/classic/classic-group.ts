@@ -9,6 +9,7 @@
 import { err, errFrom, ErrorCode, fault, ok, type Fault, type Result } from '../../../src/lib/base/error-code.ts'
 import { StringMap, type StringSet } from '../../../src/lib/base/string-map.ts'
 import type { Timer } from '../../../src/lib/ports.ts'
+import { stringBytes } from '../../coordinator/heap-size.ts'
 import type { ShardContext } from '../../coordinator/shard.ts'
 import { checkClassicJoin, joinErrorResponse } from './classic-join.ts'
 import {
@@ -29,6 +30,7 @@ import {
   type ClassicGroupView
 } from './classic-view.ts'
 import type { Group } from '../group.ts'
+import { GROUP_BYTES, type GroupLimits } from '../group-sizes.ts'
 import { MemberSessions } from '../member-sessions.ts'
 import { RebalanceHistory } from '../rebalance-history.ts'
 import type { ClassicGroupRecord, GroupRecord } from '../group-records.ts'
@@ -56,6 +58,7 @@ const GENERATION_MAX = 2 ** 31 - 1
 export interface ClassicGroupDependencies {
   readonly context: ShardContext<GroupRecord>
   readonly settings: GroupCoordinatorSettings
+  readonly limits: GroupLimits
 }
 
 export class ClassicGroup implements Group, ClassicGroupView {
@@ -94,7 +97,7 @@ export class ClassicGroup implements Group, ClassicGroupView {
     const { clock, timers } = context
     this.id = id
     this.#deps = deps
-    this.members = new ClassicMemberRegistry(timers)
+    this.members = new ClassicMemberRegistry(timers, () => deps.limits.onChanged(id))
     this.#history = new RebalanceHistory(context)
     this.#stateSinceMs = clock.wallMs()
     this.#sessions = new MemberSessions({
@@ -134,6 +137,9 @@ export class ClassicGroup implements Group, ClassicGroupView {
   }
   get emptySinceMs(): number | undefined {
     return this.#emptySinceMs
+  }
+  get bytes(): number {
+    return GROUP_BYTES + stringBytes(this.#protocolType) + this.members.bytes + this.#history.bytes
   }
   get generation(): number {
     return this.#generation
@@ -195,6 +201,7 @@ export class ClassicGroup implements Group, ClassicGroupView {
       // The client missed the JoinGroup response for this generation, so send it again.
       return Promise.resolve(this.#joinResponseFor(member))
     }
+    this.#deps.limits.onChanged(this.id)
     member.protocols = request.protocols
     member.rebalanceTimeoutMs = request.rebalanceTimeoutMs
     member.sessionTimeoutMs = request.sessionTimeoutMs
@@ -447,6 +454,7 @@ export class ClassicGroup implements Group, ClassicGroupView {
     this.#state = 'Stable'
     this.#stateSinceMs = this.#deps.context.clock.wallMs()
     this.#history.end(generation, this.members.size)
+    this.#deps.limits.onChanged(this.id)
     if (this.#unsynced.size === 0) this.#cancelDeadline()
     for (const member of this.members.all) {
       member.sync?.(ok(this.#syncResponseFor(member)))

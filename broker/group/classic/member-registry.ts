@@ -4,11 +4,15 @@
 import { err, ok, type Result } from '../../../src/lib/base/error-code.ts'
 import { StringMap } from '../../../src/lib/base/string-map.ts'
 import type { Timer, Timers } from '../../../src/lib/ports.ts'
+import { cachedHeapBytesOf, stringBytes } from '../../coordinator/heap-size.ts'
+import { MEMBER_BYTES } from '../group-sizes.ts'
 import type { ClassicMember } from './classic-member.ts'
 import type { MemberIdentity } from '../requests.ts'
 
 /** The maximum number of pending member ids per group. */
 const PENDING_IDS_MAX = 1_000
+/** The memory of a pending member id with its timer. */
+const PENDING_ID_BYTES = 600
 
 export type ClassicMemberKey = Pick<MemberIdentity, 'groupInstanceId' | 'memberId'>
 
@@ -18,9 +22,12 @@ export class ClassicMemberRegistry {
   readonly #byInstance = new StringMap<ClassicMember>()
   /** The pending member ids, each with the timer that expires it. */
   readonly #pendingIds = new StringMap<Timer>()
+  readonly #onChanged: () => void
 
-  constructor(timers: Timers) {
+  /** `onChanged` is called when a member or a pending id is added or removed. */
+  constructor(timers: Timers, onChanged: () => void) {
     this.#timers = timers
+    this.#onChanged = onChanged
   }
 
   get size(): number {
@@ -40,6 +47,16 @@ export class ClassicMemberRegistry {
     return this.all.reduce((max, { rebalanceTimeoutMs }) => Math.max(max, rebalanceTimeoutMs), 0)
   }
 
+  /** An estimate of the memory of the members and the pending ids. */
+  get bytes(): number {
+    let bytes = this.#pendingIds.size * PENDING_ID_BYTES
+    for (const { assignment, clientId, id, instanceId, protocols } of this.#members.values()) {
+      bytes += MEMBER_BYTES + stringBytes(id) + stringBytes(clientId) + stringBytes(instanceId ?? '')
+      bytes += cachedHeapBytesOf(protocols) + assignment.length
+    }
+    return bytes
+  }
+
   has(member: ClassicMember): boolean {
     return this.#members.get(member.id) === member
   }
@@ -48,11 +65,13 @@ export class ClassicMemberRegistry {
   }
 
   add(member: ClassicMember): void {
+    this.#onChanged()
     this.#members.set(member.id, member)
     if (member.instanceId !== null) this.#byInstance.set(member.instanceId, member)
   }
 
   delete(member: ClassicMember): void {
+    this.#onChanged()
     this.#members.delete(member.id)
     if (member.instanceId !== null) this.#byInstance.delete(member.instanceId)
   }
@@ -79,9 +98,10 @@ export class ClassicMemberRegistry {
     this.#pendingIds.set(
       memberId,
       this.#timers.after(validMs, () => {
-        this.#pendingIds.delete(memberId)
+        this.removePendingId(memberId)
       })
     )
+    this.#onChanged()
   }
 
   /** Removes a pending member id. Returns false if `memberId` was not pending. */
@@ -89,6 +109,7 @@ export class ClassicMemberRegistry {
     const timer = this.#pendingIds.get(memberId)
     if (timer === undefined) return false
     this.#timers.cancel(timer)
+    this.#onChanged()
     return this.#pendingIds.delete(memberId)
   }
 

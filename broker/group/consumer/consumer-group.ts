@@ -9,6 +9,7 @@ import { isSameList } from '../../../src/lib/base/compare.ts'
 import { fault, type Fault, type Result } from '../../../src/lib/base/error-code.ts'
 import type { StringSet } from '../../../src/lib/base/string-map.ts'
 import type { Timer } from '../../../src/lib/ports.ts'
+import { cachedHeapBytesOf, stringBytes } from '../../coordinator/heap-size.ts'
 import { checkPartitionExists } from '../../coordinator/partition-check.ts'
 import type { ShardContext, ShardWrite } from '../../coordinator/shard.ts'
 import { deliveryAfter, mustSendAssignment } from './assignment-delivery.ts'
@@ -22,11 +23,18 @@ import {
 } from './consumer-state.ts'
 import { describeConsumerGroup, hasSameSubscription } from './consumer-view.ts'
 import type { Group } from '../group.ts'
+import { GROUP_BYTES, MEMBER_BYTES } from '../group-sizes.ts'
 import { PartitionOwners } from './partition-owners.ts'
 import { includedIn, samePartitions, union, type Partitions } from './partition-sets.ts'
 import { RebalanceHistory } from '../rebalance-history.ts'
 import { isReconciled, reconcile, UNASSIGNED } from './reconciliation.ts'
-import { MemberState, type ConsumerMemberRecord, type CurrentAssignment, type GroupRecord } from '../group-records.ts'
+import {
+  MemberState,
+  type ConsumerMemberRecord,
+  type CurrentAssignment,
+  type EmptySince,
+  type GroupRecord
+} from '../group-records.ts'
 import type { RegexPermissions } from './regex-permissions.ts'
 import type {
   CommitRequest,
@@ -53,6 +61,8 @@ const RETRY_MS = 1_000
  */
 const REMOVAL_CHARACTERS_MAX = 32_000
 const RECORD_OVERHEAD_BYTES = 20
+/** The memory of the indexes that a group has only while it has members. */
+const ACTIVE_BYTES = 1_500
 
 export interface ConsumerGroupDependencies {
   readonly context: ShardContext<GroupRecord>
@@ -96,7 +106,6 @@ export class ConsumerGroup implements Group {
   readonly #owners = new PartitionOwners()
   readonly #liveness: MemberLiveness
   readonly #history: RebalanceHistory
-  #emptySinceMs: number | undefined
   /**
    * The regex matches that were recomputed after a topic was created or deleted. The matches are kept here until the
    * resulting assignment has been written.
@@ -135,9 +144,7 @@ export class ConsumerGroup implements Group {
   /** Starts the group after its records are replayed. Every member gets a full session timeout to reconnect. */
   start(): void {
     for (const member of this.#state.members.values()) this.#liveness.restore(member)
-    // The time at which the group became empty is not stored. Use the current time, so that offsets never expire early.
-    if (this.#state.members.size === 0) this.#emptySinceMs = this.#deps.context.clock.wallMs()
-    else if (this.#state.epoch > this.#state.assignmentEpoch) this.#assignLater(0)
+    if (this.#state.members.size > 0 && this.#state.epoch > this.#state.assignmentEpoch) this.#assignLater(0)
   }
 
   /** True if the group has been written to the log. */
@@ -153,8 +160,35 @@ export class ConsumerGroup implements Group {
   get expressions(): Iterable<string> {
     return this.#state.expressions.keys()
   }
+  /** While no valid time is stored, this is the current time, so that offsets never expire early. */
   get emptySinceMs(): number | undefined {
-    return this.#emptySinceMs
+    if (this.#state.members.size > 0) return undefined
+    return (this.#lacksEmptySince ? this.#emptyNow() : this.#state.emptySince).emptySinceMs
+  }
+
+  get #lacksEmptySince(): boolean {
+    const { emptySinceMs, restoreEpoch } = this.#state.emptySince
+    return emptySinceMs === undefined || restoreEpoch !== this.#deps.context.image().restore?.epochBase
+  }
+
+  #emptyNow(): EmptySince {
+    const { context } = this.#deps
+    return { emptySinceMs: Math.floor(context.clock.wallMs()), restoreEpoch: context.image().restore?.epochBase }
+  }
+
+  /** Returns the record that starts the retention period of an empty group that has no valid start, if any. */
+  missingEmptySince(): readonly GroupRecord[] {
+    const { epoch, members, metadataHash } = this.#state
+    if (members.size > 0 || !this.#lacksEmptySince) return []
+    return [{ kind: 'groupEpoch', group: this.id, value: { epoch, metadataHash, ...this.#emptyNow() } }]
+  }
+
+  get bytes(): number {
+    const { expressions, members } = this.#state
+    let bytes = GROUP_BYTES + this.#history.bytes + (members.size > 0 ? ACTIVE_BYTES : 0)
+    for (const member of members.values()) bytes += MEMBER_BYTES + cachedHeapBytesOf(member)
+    for (const [text, resolved] of expressions) bytes += stringBytes(text) + cachedHeapBytesOf(resolved)
+    return bytes
   }
 
   get state(): GroupState {
@@ -273,7 +307,6 @@ export class ConsumerGroup implements Group {
     const write = this.#write(draft.records)
     if (!write.isAppended) return write
     for (const memberId of memberIds) this.#liveness.remove(memberId)
-    if (this.#state.members.size === 0) this.#emptySinceMs = this.#deps.context.clock.wallMs()
     this.#beginRebalance(cause, memberIds[0]!)
     return write
   }
@@ -369,7 +402,8 @@ export class ConsumerGroup implements Group {
     const { permissions } = this.#deps
     const epoch = draft.epoch + 1
     const metadataHash = subscriptionHash(draft, image, permissions)
-    draft.add({ kind: 'groupEpoch', group, value: { epoch, metadataHash } })
+    const emptySince = draft.members.size === 0 ? this.#emptyNow() : {}
+    draft.add({ kind: 'groupEpoch', group, value: { epoch, metadataHash, ...emptySince } })
     for (const [memberId, topicPartitions] of assignPartitions(draft, image, permissions)) {
       if (samePartitions(draft.members.get(memberId)!.target, topicPartitions)) continue
       draft.add({ kind: 'targetAssignment', group, memberId, value: { topicPartitions } })
@@ -410,7 +444,6 @@ export class ConsumerGroup implements Group {
       this.#unwrittenMatches = undefined
       this.#assignedMs = context.clock.monotonicMs()
     }
-    if (this.#state.members.size > 0) this.#emptySinceMs = undefined
     this.#endRebalance()
     this.#liveness.notify()
     return write

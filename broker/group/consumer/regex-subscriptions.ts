@@ -15,7 +15,8 @@ export interface TopicPattern {
 
 /** The total matching cost allowed per event loop iteration, in `TopicPattern.steps`. */
 const SLICE_STEPS = 20_000
-const CACHED_PATTERNS_MAX = 1_000
+/** The limit for each shard, of which a broker has up to 50 by default. A compiled pattern uses 15 to 70 KB. */
+const CACHED_PATTERNS_MAX = 16
 
 interface CachedExpression {
   readonly pattern: TopicPattern
@@ -59,7 +60,12 @@ export class TopicExpressions {
 
   #find(text: string): Result<CachedExpression> {
     const known = this.#expressions.get(text)
-    if (known !== undefined) return ok(known)
+    if (known !== undefined) {
+      // The map is ordered by last use.
+      this.#expressions.delete(text)
+      this.#expressions.set(text, known)
+      return ok(known)
+    }
     const compiled = this.#compile(text)
     if (!compiled.ok) return compiled
     const expression = { pattern: compiled.value, known: new Map<string, string>(), matching: new Set<string>() }

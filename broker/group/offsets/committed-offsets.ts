@@ -1,7 +1,9 @@
 // The committed offsets of all groups in one shard.
 
 import { StringMap } from '../../../src/lib/base/string-map.ts'
+import { stringBytes } from '../../coordinator/heap-size.ts'
 import type { CommittedOffset, GroupRecord } from '../group-records.ts'
+import { OFFSET_BYTES, TOPIC_BYTES } from '../group-sizes.ts'
 
 type OffsetRecord = Extract<GroupRecord, { readonly kind: 'offset' }>
 
@@ -46,6 +48,32 @@ export class CommittedOffsets {
     return this.#groups.get(group)?.get(topic)?.get(partition)
   }
 
+  firstOf(group: string): CommittedOffset | undefined {
+    return this.#groups.get(group)?.values().next().value?.values().next().value
+  }
+
+  /** Returns the time of the group's latest commit, or 0 if it has no offsets. */
+  lastCommitMs(group: string): number {
+    let lastMs = 0
+    for (const partitions of this.#groups.get(group)?.values() ?? [])
+      for (const { commitTimestamp } of partitions.values()) lastMs = Math.max(lastMs, commitTimestamp)
+    return lastMs
+  }
+
+  /** Returns by how many bytes `record` would change the memory of an offset. */
+  growthOf({ group, partition, topic, value }: OffsetRecord): number {
+    return offsetBytes(value) - offsetBytes(this.get(group, topic, partition))
+  }
+
+  bytesOf(group: string): number {
+    let bytes = 0
+    for (const [topic, partitions] of this.#groups.get(group) ?? []) {
+      bytes += TOPIC_BYTES + stringBytes(topic)
+      for (const committed of partitions.values()) bytes += offsetBytes(committed)
+    }
+    return bytes
+  }
+
   /** Returns the offsets, across all groups, that satisfy `matches`. */
   find(matches: (committed: CommittedOffset, topic: string) => boolean): readonly OffsetRecord[] {
     const found: OffsetRecord[] = []
@@ -69,6 +97,10 @@ export class CommittedOffsets {
       [...partitions].map(([partition, committed]) => ({ topic, partition, committed }))
     )
   }
+}
+
+export function offsetBytes(committed: CommittedOffset | null | undefined): number {
+  return committed ? OFFSET_BYTES + stringBytes(committed.metadata) : 0
 }
 
 /** Returns the tombstone that deletes a committed offset. */

@@ -4,9 +4,11 @@
 // copy. Its offsets in that topic are then left alone. Deleting the group or those offsets resumes the copying.
 
 import { errFrom, fault, ok, type Fault, type Result } from '../../../src/lib/base/error-code.ts'
+import { supports } from '../../../src/lib/base/features.ts'
 import { topicByName, type TopicImage } from '../../../src/lib/metadata/image.ts'
 import { isMirrored } from '../../../src/lib/metadata/mirror.ts'
 import type { ShardContext } from '../../coordinator/shard.ts'
+import type { GroupLimits } from '../group-sizes.ts'
 import type { CommittedOffset, GroupRecord } from '../group-records.ts'
 import type { GroupRegistry } from '../group-registry.ts'
 import { notConsumerGroup } from '../share/share-checks.ts'
@@ -17,13 +19,18 @@ import type { CopiedGroup, CopiedStates, CopiedTopic, CopyOutcome, CopyRound, Mi
 import type { DisplacedOffsets } from './displaced-offsets.ts'
 import type { OffsetRecord, PendingOffsets } from './pending-offsets.ts'
 
+/** An unchanged copy is written again after this part of the retention, so that the next coordinator knows its age. */
+const RENEWAL_PART = 1 / 8
+
 export interface MirroredOffsetsDependencies {
   readonly context: ShardContext<GroupRecord>
   readonly groups: GroupRegistry
   readonly shares: ShareGroups
+  readonly limits: GroupLimits
   readonly offsets: CommittedOffsets
   readonly pending: PendingOffsets
   readonly displaced: DisplacedOffsets
+  retentionMs(): number
   checkMetadata(metadata: string): Fault | undefined
 }
 
@@ -78,7 +85,11 @@ export class MirroredOffsets {
     const [completed, seen] = [this.#completed.get(topic!.mirror!.name), this.#seen.get(committed)]
     if (topic!.mirror!.state !== 'copying' || completed === undefined) return false
     if (seen !== undefined && !isBefore(seen.round, completed.round)) return false
-    return completed.atMs - (seen?.atMs ?? this.#loadedMs) >= retentionMs
+    if (completed.atMs - (seen?.atMs ?? this.#loadedMs) >= retentionMs) return true
+    const { context } = this.#deps
+    if (committed.isCopied !== true || !supports(context.image(), 'renewedCopies')) return false
+    const completedWallMs = context.clock.wallMs() - (context.clock.monotonicMs() - completed.atMs)
+    return completedWallMs - committed.commitTimestamp >= retentionMs * (1 + RENEWAL_PART)
   }
 
   /** Returns the records that turn the copies in promoted topics into offsets that were committed now. */
@@ -162,12 +173,14 @@ export class MirroredOffsets {
   }
 
   async #copyOffsets(round: CopyRound, { group, topics }: CopiedGroup): Promise<Result<CopyOutcome>> {
-    const { context, groups, shares } = this.#deps
+    const { context, groups, limits, offsets, shares } = this.#deps
     if (shares.has(group)) return errFrom(notConsumerGroup(group))
-    const limit = groups.get(group) === undefined ? groups.checkLimit() : undefined
+    const limit = groups.get(group) === undefined ? limits.admit() : undefined
     if (limit !== undefined) return errFrom(limit)
     const moved = new Set(topics.filter((one) => this.#hasMoved(group, this.#topicOf(one)!)))
     const records = topics.flatMap((one) => (moved.has(one) ? [] : this.#changes(group, one)))
+    const exceeded = records.some((one) => offsets.growthOf(one) > 0) ? limits.checkGrowth(group) : undefined
+    if (exceeded !== undefined) return errFrom(exceeded)
     if (records.length > 0) groups.getOrCreate(group)
     const replication = records.length > 0 ? context.write(records).replication : context.readBarrier()
     const seen = { atMs: context.clock.monotonicMs(), round }
@@ -199,7 +212,8 @@ export class MirroredOffsets {
     const copy = { topicId, commitTimestamp: this.#deps.context.clock.wallMs(), expireTimestamp: -1 }
     return offsets.flatMap(({ metadata, offset, partition }): OffsetRecord[] => {
       const stored = this.#deps.offsets.get(group, topic, partition)
-      if (stored?.topicId === topicId && stored.offset === offset && stored.metadata === metadata) return []
+      const isSame = stored?.topicId === topicId && stored.offset === offset && stored.metadata === metadata
+      if (isSame && copy.commitTimestamp - stored.commitTimestamp < this.#deps.retentionMs() * RENEWAL_PART) return []
       // Java's consumer would wait for this cluster to reach the source's leader epoch.
       const value = { ...copy, offset, metadata, leaderEpoch: -1, isCopied: true }
       return [{ kind: 'offset', group, topic, partition, value }]

@@ -5,6 +5,10 @@ import { getOrCreate } from '../../../src/lib/base/maps.ts'
 import type { ProducerIdAndEpoch } from '../../../src/lib/base/producer-id-and-epoch.ts'
 import { StringMap } from '../../../src/lib/base/string-map.ts'
 import type { GroupRecord } from '../group-records.ts'
+import { offsetBytes } from './committed-offsets.ts'
+
+/** The memory of a pending offset's record and index entries. */
+const PENDING_BYTES = 400
 
 export type OffsetRecord = Extract<GroupRecord, { readonly kind: 'offset' }>
 
@@ -32,6 +36,15 @@ export class PendingOffsets {
   get(group: string, topic: string, partition: number): readonly OffsetRecord[] {
     const producers = this.#find(group, topic, partition)
     return producers === undefined ? [] : Array.from(producers.values(), ({ record }) => record)
+  }
+
+  bytesOf(group: string): number {
+    let bytes = 0
+    for (const partitions of this.#byGroup.get(group)?.values() ?? []) {
+      for (const producers of partitions.values())
+        for (const { record } of producers.values()) bytes += PENDING_BYTES + offsetBytes(record.value)
+    }
+    return bytes
   }
 
   /** The pending offsets of all open transactions. */

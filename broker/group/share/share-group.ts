@@ -4,11 +4,13 @@
 import { isSameList } from '../../../src/lib/base/compare.ts'
 import { errFrom, fault, ok, type Fault, type Result } from '../../../src/lib/base/error-code.ts'
 import { StringMap } from '../../../src/lib/base/string-map.ts'
+import { cachedHeapBytesOf, stringBytes } from '../../coordinator/heap-size.ts'
 import type { ShardContext } from '../../coordinator/shard.ts'
 import { JOIN_EPOCH, LEAVE_EPOCH } from '../consumer/consumer-checks.ts'
 import { samePartitions, type Partitions } from '../consumer/partition-sets.ts'
 import type { GroupRecord } from '../group-records.ts'
 import type { GroupCoordinatorSettings } from '../group-settings.ts'
+import { GROUP_BYTES, MEMBER_BYTES } from '../group-sizes.ts'
 import { MemberSessions, type SessionMember } from '../member-sessions.ts'
 import type { ConsumerHeartbeatResponse, GroupClient, GroupListing } from '../requests.ts'
 import { IdleTime } from './idle-time.ts'
@@ -69,6 +71,20 @@ export class ShareGroup {
 
   get isEmpty(): boolean {
     return this.#members.size === 0
+  }
+
+  hasMember(memberId: string): boolean {
+    return this.#members.has(memberId)
+  }
+
+  /** An estimate of the group's memory. It excludes the pages, which the partition leaders limit. */
+  get bytes(): number {
+    let bytes = GROUP_BYTES + this.states.bytes
+    for (const { key, topicNames } of this.#subscriptions.values())
+      bytes += MEMBER_BYTES + stringBytes(key) + cachedHeapBytesOf(topicNames)
+    for (const { id, metadata } of this.#members.values())
+      bytes += MEMBER_BYTES + stringBytes(id) + stringBytes(metadata.clientId) + stringBytes(metadata.rackId ?? '')
+    return bytes
   }
 
   get listing(): GroupListing {

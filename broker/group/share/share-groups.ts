@@ -1,7 +1,7 @@
 // Holds the share groups of one `__consumer_offsets` partition, and handles the requests for them. A share group never
 // expires, and is never converted to or from another kind of group.
 
-import { err, errFrom, fault, ok, type Fault, type Result } from '../../../src/lib/base/error-code.ts'
+import { err, errFrom, ErrorCode, fault, ok, type Fault, type Result } from '../../../src/lib/base/error-code.ts'
 import { supports } from '../../../src/lib/base/features.ts'
 import { getOrCreate } from '../../../src/lib/base/maps.ts'
 import { StringMap } from '../../../src/lib/base/string-map.ts'
@@ -11,6 +11,7 @@ import { BATCH_HEADER_BYTES } from '../../../src/lib/records/batch.ts'
 import { checkPartitionExists } from '../../coordinator/partition-check.ts'
 import type { ShardContext } from '../../coordinator/shard.ts'
 import { JOIN_EPOCH } from '../consumer/consumer-checks.ts'
+import { isLargeSubscription, type GroupLimits } from '../group-sizes.ts'
 import type { GroupRecord } from '../group-records.ts'
 import type { GroupCoordinatorSettings } from '../group-settings.ts'
 import type { CopiedGroup, CopyOutcome } from '../offsets/copy-requests.ts'
@@ -41,10 +42,10 @@ import {
 /** Every record contains the group id, so a small request with a long id could write hundreds of MiB. */
 const RESET_ID_BYTES_MAX = 8 * 1024 * 1024
 
-/** The other kinds of groups in the shard, with which share groups have the ids and the limit in common. */
+/** The other kinds of groups in the shard, with which share groups have the ids and the limits in common. */
 export interface OtherGroups {
   has(groupId: string): boolean
-  checkLimit(): Fault | undefined
+  readonly limits: GroupLimits
 }
 
 export type StateReader<T> = (states: StoredStates, isCopy: (topicId: string) => boolean) => T
@@ -67,6 +68,12 @@ export class ShareGroups {
   }
   has(groupId: string): boolean {
     return this.#groups.has(groupId)
+  }
+  get ids(): Iterable<string> {
+    return this.#groups.keys()
+  }
+  get(groupId: string): ShareGroup | undefined {
+    return this.#groups.get(groupId)
   }
   list(): readonly GroupListing[] {
     return Array.from(this.#groups.values(), ({ listing }) => listing)
@@ -103,7 +110,7 @@ export class ShareGroups {
   /** A new group is added to the shard when its first record is written. */
   #findOrPrepare(groupId: string): Result<ShareGroup> {
     if (this.#groups.has(groupId) || this.#others.has(groupId)) return this.find(groupId)
-    const error = checkShareGroupsEnabled(this.#context.image()) ?? this.#others.checkLimit()
+    const error = checkShareGroupsEnabled(this.#context.image()) ?? this.#others.limits.admit()
     return error === undefined ? ok(new ShareGroup(this.#context, this.#settings, groupId)) : errFrom(error)
   }
 
@@ -213,6 +220,10 @@ export class ShareGroups {
     const found = memberEpoch === JOIN_EPOCH ? this.#findOrPrepare(groupId) : this.find(groupId)
     if (!found.ok) return found
     const isNew = !this.#groups.has(groupId)
+    const isJoining = memberEpoch === JOIN_EPOCH && !found.value.hasMember(request.memberId)
+    const mayGrow = !isNew && (isJoining || isLargeSubscription(request.subscribedTopicNames))
+    const exceeded = mayGrow ? this.#others.limits.checkGrowth(groupId) : undefined
+    if (exceeded !== undefined) return errFrom(exceeded)
     if (isNew) this.#groups.set(groupId, found.value)
     const response = found.value.heartbeat(request, client)
     if (isNew && found.value.isEmpty) this.#groups.delete(groupId)
@@ -234,6 +245,10 @@ export class ShareGroups {
       if (topics.get(topicId)?.partitions[partition] === undefined) {
         return err('UNKNOWN_TOPIC_ID', `partition ${partition} of topic id ${topicId.slice(0, 100)} does not exist`)
       }
+      const isNew = found.value.states.get(topicId, partition) === undefined
+      const exceeded = isNew ? this.#others.limits.checkGrowth(groupId) : undefined
+      // The leader retries this error.
+      if (exceeded !== undefined) return errFrom({ ...exceeded, code: ErrorCode.COORDINATOR_NOT_AVAILABLE })
       if (sequence === 0) this.#addMissing(found.value, topicId, changed)
       const key = `${topicId} ${partition}`
       const before = changed.get(key)?.value ?? found.value.states.get(topicId, partition)
@@ -338,6 +353,10 @@ export class ShareGroups {
     const found = ifEmpty(this.#findOrPrepare(groupId))
     if (!found.ok) return found
     const image = this.#context.image()
+    const isNew = ({ partition, topic }: SharePosition) =>
+      found.value.states.get(image.topicIdByName.get(topic) ?? '', partition) === undefined
+    const exceeded = positions.some(isNew) ? this.#others.limits.checkGrowth(groupId) : undefined
+    if (exceeded !== undefined) return errFrom(exceeded)
     const results = positions.map(({ offset, partition, topic }) => ({
       topic,
       partition,

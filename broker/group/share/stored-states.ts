@@ -28,6 +28,8 @@ import { areUnclaimed } from './unclaimed-states.ts'
 /** The first response has few pages, because one request opens many states. */
 const FIRST_PAGES_BYTES = 16 * 1024
 const PAGE_OVERHEAD_BYTES = 64
+/** The memory of a stored state apart from its encoded content. */
+const STATE_OVERHEAD_BYTES = 500
 const FENCED = fault('FENCED_STATE_EPOCH', 'the delivery state has been reset, deleted or opened again')
 const FORMER_OWNERS_MAX = 4
 const NO_OWNER = 0
@@ -69,6 +71,14 @@ export class StoredStates {
 
   get topicIds(): readonly string[] {
     return [...this.#byTopic.keys()]
+  }
+
+  /** An estimate of the memory of the states, without their pages. */
+  get bytes(): number {
+    let bytes = 0
+    for (const ofTopic of this.#byTopic.values())
+      for (const { state } of ofTopic.values()) bytes += STATE_OVERHEAD_BYTES + state.length
+    return bytes
   }
 
   has(topicId: string): boolean {

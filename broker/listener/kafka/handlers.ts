@@ -138,7 +138,7 @@ export function kafkaListener(deps: HandlerDependencies): KafkaListener {
             return config['fetch.max.wait.ms']
           }
         }),
-        ...shareFetchHandlers({ ...data, shares: deps.shares, config }),
+        ...shareFetchHandlers({ ...data, shares: deps.shares, tables: deps.memory.tables, config }),
         listOffsetsHandler(data),
         initProducerIdHandler(producerIds, transactions),
         ...transactionHandlers({ ...data, groups, internalTopics, transactions }),

@@ -3,6 +3,7 @@
 
 import { actionOf } from '../../../src/lib/access/operations.ts'
 import { err, errFrom, ErrorCode, ok, type Fault, type Result } from '../../../src/lib/base/error-code.ts'
+import type { TableBudget } from '../../../src/lib/base/memory/table-budget.ts'
 import { FEATURE_LEVELS } from '../../../src/lib/base/features.ts'
 import { getOrCreate } from '../../../src/lib/base/maps.ts'
 import type { BrokerConfig } from '../../../src/lib/config/keys.ts'
@@ -32,6 +33,7 @@ import {
 
 export interface ShareFetchDependencies extends FetchDependencies {
   readonly shares: Shares
+  readonly tables: TableBudget
   readonly config: Pick<BrokerConfig, 'fetch.max.bytes' | 'fetch.max.wait.ms' | 'group.share.max.share.sessions'>
 }
 

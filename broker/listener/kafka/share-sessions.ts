@@ -3,6 +3,7 @@
 
 import { err, errFrom, fault, ok, type Result } from '../../../src/lib/base/error-code.ts'
 import { getOrCreate } from '../../../src/lib/base/maps.ts'
+import type { TableBudget } from '../../../src/lib/base/memory/table-budget.ts'
 import { principalText } from '../../../src/lib/base/principal.ts'
 import { StringMap } from '../../../src/lib/base/string-map.ts'
 import type { BrokerConfig } from '../../../src/lib/config/keys.ts'
@@ -16,6 +17,9 @@ import type { ConnectionContext } from './dispatch.ts'
 export const SESSION_PARTITIONS_MAX = 10_000
 /** The maximum number of partitions in all sessions together. */
 const PARTITIONS_MAX = 500_000
+/** Estimates of the memory of a session, and of each of its partitions. */
+const SESSION_BYTES = 1_500
+const PARTITION_BYTES = 200
 const EPOCH_MAX = 2 ** 31 - 1
 const NOT_FOUND = fault('SHARE_SESSION_NOT_FOUND', 'the member has no share session', 'open one with epoch 0')
 
@@ -87,6 +91,7 @@ export class ShareSession {
 
 export interface ShareSessionsDependencies {
   readonly shares: Shares
+  readonly tables: TableBudget
   readonly metrics: Metrics
   readonly config: Pick<BrokerConfig, 'group.share.max.share.sessions'>
   image(): MetadataImage
@@ -104,20 +109,32 @@ export class ShareSessions {
 
   constructor(deps: ShareSessionsDependencies) {
     this.#deps = deps
+    deps.tables.add('shareSessions', this)
+  }
+
+  get entries(): number {
+    return this.#sessions.size
+  }
+  get entriesMax(): number {
+    return this.#deps.config['group.share.max.share.sessions']
+  }
+  get bytes(): number {
+    return this.#sessions.size * SESSION_BYTES + this.#partitionCount * PARTITION_BYTES
   }
 
   /** Opens a session without partitions. If the member already has a session, it keeps the locks of that one. */
   open(member: ShareMember, client: SessionClient): Result<ShareSession> {
     if (client.signal.aborted) return errFrom(NOT_FOUND)
-    const { config, metrics, shares } = this.#deps
-    const sessionsMax = config['group.share.max.share.sessions']
+    const { metrics, shares, tables } = this.#deps
     const key = sessionKey(member, client)
     const known = this.#sessions.get(key)
-    if (known === undefined && this.#sessions.size >= sessionsMax) {
+    if (known === undefined && (this.entries >= this.entriesMax || !tables.hasRoom('shareSessions'))) {
+      tables.countRejection('shareSessions')
+      const isAtMax = this.entries >= this.entriesMax
       return err(
         'SHARE_SESSION_LIMIT_REACHED',
-        `this broker has ${this.#sessions.size} share sessions (limit ${sessionsMax})`,
-        'use fewer consumers, or raise group.share.max.share.sessions'
+        `this broker has ${this.entries} share sessions (limit ${isAtMax ? this.entriesMax : tables.memoryLimitText})`,
+        `use fewer consumers, or raise ${isAtMax ? 'group.share.max.share.sessions' : 'memory.budget.bytes'}`
       )
     }
     const session = known ?? new ShareSession(shares, member)

@@ -14,6 +14,8 @@ import type { AuditedChange } from './audit.ts'
 
 /** The maximum number of cached authorization decisions per principal. */
 const CACHED_DECISIONS_MAX = 1_000
+/** Longer names are not cached, because a client could fill the cache of each connection with 32 MB of them. */
+const CACHED_NAME_LENGTH_MAX = 255
 
 /** Maps an operation to the operations that imply it. For example, an ACL that allows READ also allows DESCRIBE. */
 const IMPLIED_BY: Readonly<Partial<Record<Operation, readonly Operation[]>>> = {
@@ -168,6 +170,7 @@ export class Authorizer implements Access {
 
   #checkCached(principal: Principal, action: ActionName, name: string): Fault | undefined {
     this.refresh()
+    if (name.length > CACHED_NAME_LENGTH_MAX) return this.#check(principal, action, name)
     let decisions = this.#decisionCache.get(principal)
     if (decisions === undefined) this.#decisionCache.set(principal, (decisions = new StringMap<Fault | undefined>()))
     const key = `${action} ${name}`

@@ -25,6 +25,7 @@ const HEAD_START_RATIO = 0.02
 const HEAD_START_MS_MAX = 1_000
 /** The maximum number of token buckets, and also of cached bucket lookups. */
 const BUCKETS_MAX = 10_000
+const CLIENT_ID_LENGTH_MAX = 255
 
 export interface QuotaClient {
   readonly principal: Principal
@@ -110,7 +111,7 @@ export class Quotas {
       clientId = '',
       principal: { host = '', name: user }
     } = client
-    const key = name === IP_QUOTA_KEY ? `${name} ${host}` : `${name} ${user.length} ${user}${clientId}`
+    const key = name === IP_QUOTA_KEY ? `${name} ${host}` : `${name} ${user.length} ${user}${shorten(clientId)}`
     let bucket = this.#bucketByClient.get(key)
     if (bucket === undefined && !this.#bucketByClient.has(key)) {
       bucket = name === IP_QUOTA_KEY ? this.#addressBucket(canonicalHost(host)) : this.#clientBucket(client, name)
@@ -156,6 +157,14 @@ export class Quotas {
   }
 }
 
+/** Bounds the memory of a key, because a client id can have 32 KB. A collision gains nothing, as clients choose their id. */
+function shorten(clientId: string): string {
+  if (clientId.length <= CLIENT_ID_LENGTH_MAX) return clientId
+  let hash = 0
+  for (let at = 0; at < clientId.length; at++) hash = Math.imul(hash ^ clientId.charCodeAt(at), 0x01_00_01_93)
+  return `\0${clientId.length} ${hash}`
+}
+
 type QuotaCandidate = readonly [quota: QuotaEntity, usedBy: QuotaEntity]
 
 /**
@@ -163,7 +172,8 @@ type QuotaCandidate = readonly [quota: QuotaEntity, usedBy: QuotaEntity]
  * token bucket to charge. For example, the default user quota is charged to a separate bucket per user.
  */
 function candidatesFor({ clientId = '', principal: { name: user } }: QuotaClient): readonly QuotaCandidate[] {
-  const [perPair, perUser, perClientId] = [{ user, clientId }, { user }, { clientId }]
+  const short = shorten(clientId)
+  const [perPair, perUser, perClientId] = [{ user, clientId: short }, { user }, { clientId: short }]
   return [
     [{ user, clientId }, perPair],
     [{ user, clientId: null }, perPair],

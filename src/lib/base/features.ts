@@ -81,6 +81,10 @@ export const FEATURE_LEVELS = {
 
   /** A new cluster gets a `MetadataImage.clusterUuid`. */
   clusterUuid: 5,
+  /** Every transaction coordinator fences the producers of evicted transactional ids. */
+  idEviction: 5,
+  /** The timestamp of a copied offset is renewed while the source has the offset. */
+  renewedCopies: 5,
   /** A coordinator keeps a member that has detached from its stream until its session expires. */
   subscriberHandover: 5,
   /** A stored batch may have a timestamp outside ±(2^53−1). */

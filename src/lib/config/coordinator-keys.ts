@@ -48,7 +48,7 @@ export const COORDINATOR_KEYS = {
     max: 10_000_000,
     default: 100_000,
     dynamic: true,
-    doc: 'The maximum number of groups that this broker coordinates. At the limit, new groups are rejected'
+    doc: 'The maximum number of groups that this broker coordinates. At the limit, a new group evicts an idle provisional one or is rejected'
   },
   'group.connection.loss.grace.ms': {
     type: 'int',
@@ -207,7 +207,7 @@ export const COORDINATOR_KEYS = {
     max: 10_000_000,
     default: 1_000_000,
     dynamic: true,
-    doc: 'The maximum number of transactional ids that this broker coordinates. At the limit, new ids are rejected'
+    doc: 'The maximum number of transactional ids that this broker coordinates. At the limit, a new id evicts an idle provisional one or is rejected'
   },
   'offset.metadata.max.bytes': {
     type: 'int',

@@ -172,6 +172,12 @@ export const METRICS: readonly MetricRow[] = [
     help: 'Age of the oldest record that the group has not consumed, in milliseconds. 0 if the group has no lag.'
   },
   {
+    name: 'weir_group_lag_omitted_groups',
+    kind: 'gauge',
+    labels: ['state'],
+    help: 'Groups that the lag metrics leave out because there are too many. `state` is `active` for those with members, or `idle`.'
+  },
+  {
     name: 'weir_group_rebalances_total',
     kind: 'counter',
     help: 'Total number of rebalances of the consumer groups that this broker coordinates.'

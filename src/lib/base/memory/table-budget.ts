@@ -28,23 +28,43 @@ export const CLIENT_TABLES = {
     share: 4,
     noun: 'groups',
     setting: 'max.groups',
-    whenFull: 'New groups are rejected',
+    whenFull:
+      'Idle groups that are [provisional](#groups-and-transactional-ids) or have no offsets are evicted. If there are none, new groups are rejected',
     remedy: 'reuse group ids, and delete the groups that are no longer needed'
   },
   transactionalIds: {
     share: 3,
     noun: 'transactional ids',
     setting: 'max.transactional.ids',
-    whenFull: 'New ids are rejected',
+    whenFull: 'Idle provisional ids are evicted. If there are none, new ids are rejected',
     remedy: 'reuse transactional ids instead of generating one for each producer'
+  },
+  sharePartitions: {
+    share: 2,
+    noun: 'loaded queue partitions',
+    whenFull:
+      'Those without consumers or pending jobs are unloaded. If there are none, consumers wait for further ones',
+    remedy: 'use fewer queues or fewer partitions for them'
+  },
+  shareSessions: {
+    share: 1,
+    noun: 'share sessions',
+    setting: 'group.share.max.share.sessions',
+    whenFull: 'Kafka share consumers wait for a new session. A session ends with its connection',
+    remedy: 'use fewer Kafka share consumers'
   }
 } as const satisfies Record<string, TableDeclaration>
 
 export type TableName = keyof typeof CLIENT_TABLES
 
+/**
+ * A table may grow by this many times its share for the clients that it already serves. That keeps them working during a
+ * flood, even if this broker has taken over the full tables of two others.
+ */
+export const RESERVE_SHARES = 2.5
 export const SHARES_TOTAL = 16
 /** Health reports a table from this fraction of a limit on. The alert WeirTableFull has the same threshold. */
-const NEARLY_FULL = 0.8
+export const NEARLY_FULL = 0.8
 
 /** Tells whether the caller of a health check may know the name of a resource. */
 export type MaySee = (action: 'describeTopic' | 'describeGroup' | 'describeTransaction', name: string) => boolean
@@ -113,10 +133,11 @@ export class TableBudget {
   /**
    * Returns false if a table that has nothing to evict must reject new entries for lack of memory. Beyond its limit, it
    * may use what the machine can spare without touching the share of another table. The table checks its own setting.
+   * `reserveBytes` of its entries are not counted.
    */
-  hasRoom(name: TableName): boolean {
-    if ((this.#tables.get(name)?.table.bytes ?? 0) < this.limitBytes(name)) return true
-    let bytes = this.#sharedBytes
+  hasRoom(name: TableName, reserveBytes = 0): boolean {
+    if ((this.#tables.get(name)?.table.bytes ?? 0) - reserveBytes < this.limitBytes(name)) return true
+    let bytes = this.#sharedBytes - reserveBytes
     for (const [other, { table }] of this.#tables) bytes += Math.max(table.bytes - this.limitBytes(other), 0)
     return bytes < this.#ceilingBytes
   }

@@ -56,7 +56,7 @@ function elected(append = (): Result<number> => ok(1), records: readonly Metadat
       new TransactionShard(context, {
         settings: { timeoutMaxMs: TIMEOUT_MS, expirationMs: 2 ** 40 },
         markers: { write: ({ isCommitted }) => Promise.resolve(void commits.push(isCommitted)) },
-        checkLimit: () => undefined,
+        limit: { admit: () => undefined, checkGrowth: () => undefined, isCrowded: () => false },
         newProducerId: () => Promise.resolve(ok(nextId++))
       })
   })

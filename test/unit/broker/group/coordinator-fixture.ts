@@ -6,6 +6,7 @@ import { NODE, type Principal } from '../../../../src/lib/base/principal.ts'
 import { expect } from 'chai'
 
 import { err, ok, type Result } from '../../../../src/lib/base/error-code.ts'
+import { TableBudget } from '../../../../src/lib/base/memory/table-budget.ts'
 import { seededRandom } from '../../../../src/lib/base/seeded-random.ts'
 import { COORDINATOR_POLICY } from '../../../../src/lib/metadata/coordinator-topic.ts'
 import { MetadataDelta } from '../../../../src/lib/metadata/delta.ts'
@@ -13,7 +14,7 @@ import { EMPTY_IMAGE, type MetadataImage } from '../../../../src/lib/metadata/im
 import type { MetadataRecord } from '../../../../src/lib/metadata/records.ts'
 import { OFFSETS_TOPIC } from '../../../../src/lib/metadata/topic-name.ts'
 import type { CoordinatorLog } from '../../../../broker/coordinator/shard.ts'
-import { createIdLimit } from '../../../../broker/coordinator/id-limit.ts'
+import { IdLimit } from '../../../../broker/coordinator/id-limit.ts'
 import { CoordinatorRuntime } from '../../../../broker/coordinator/runtime.ts'
 import {
   GroupCoordinator,
@@ -140,6 +141,8 @@ export class CoordinatorFixture {
   /** If true, every append fails. */
   rejectsWrites = false
   groupsMax = Infinity
+  bytesMax = Infinity
+  readonly tables = Object.assign(new TableBudget(2 ** 30), { limitBytes: () => this.bytesMax })
   /** Takes effect at the next failover. */
   batchBytesMax = Infinity
   /** A test must set this field before it commits offsets in a transaction. */
@@ -193,17 +196,16 @@ export class CoordinatorFixture {
   }
 
   #newRuntime(): CoordinatorRuntime<GroupRecord, GroupShard> {
-    const limit = () =>
-      createIdLimit(
-        {
-          noun: 'groups',
-          setting: 'max.groups',
-          max: this.groupsMax,
-          error: 'GROUP_MAX_SIZE_REACHED',
-          count: () => this.#runtime.sum(({ groups, shares }) => groups.size + shares.size)
-        },
-        { clock: this.time, logger: this.logger }
-      )()
+    const limit = new IdLimit(
+      {
+        table: 'groups',
+        tables: this.tables,
+        error: 'GROUP_MAX_SIZE_REACHED',
+        max: () => this.groupsMax,
+        shards: () => this.#runtime.servingShards()
+      },
+      { clock: this.time, logger: this.logger }
+    )
     return new CoordinatorRuntime({
       topic: OFFSETS_TOPIC,
       brokerId: BROKER,

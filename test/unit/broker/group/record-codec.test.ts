@@ -53,7 +53,15 @@ describe('records of consumer groups', () => {
   })
 
   it("append a commit's last copied offset to Kafka's value", () => {
-    const value = { offset: 7, leaderEpoch: 1, metadata: '', commitTimestamp: 5, expireTimestamp: -1, topicId: '' }
+    const value = {
+      provisionalSinceMs: 4,
+      offset: 7,
+      leaderEpoch: 1,
+      metadata: '',
+      commitTimestamp: 5,
+      expireTimestamp: -1,
+      topicId: ''
+    }
     const record = { kind: 'offset', group: 'g', topic: 't', partition: 0, value } as const
     const plain = Buffer.from(recordCodec.encode(record).value!)
     for (const lastCopiedOffset of [-1, 0, 2 ** 40]) {
@@ -76,7 +84,8 @@ describe('records of consumer groups', () => {
         metadata: '',
         commitTimestamp: 10,
         expireTimestamp: 20,
-        topicId: ''
+        topicId: '',
+        provisionalSinceMs: undefined
       }
     }
     const { key, value } = recordCodec.encode(record)
@@ -109,7 +118,7 @@ describe('the records of a large offset commit', () => {
     const records = Array.from({ length: 100 }, (_, partition) => {
       const topicId = (partition < 50 ? '5a' : 'c3').repeat(16)
       const value = { offset: 1, leaderEpoch: -1, metadata: '', commitTimestamp: 1, expireTimestamp: -1, topicId }
-      return { kind: 'offset', group: 'g', topic: 't', partition, value } as const
+      return { kind: 'offset', group: 'g', topic: 't', partition, value: { ...value, provisionalSinceMs: 1 } } as const
     })
     const original = Number.parseInt
     let parsedBytes = 0

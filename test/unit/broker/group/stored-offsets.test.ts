@@ -74,7 +74,7 @@ class Coordinator {
       SETTINGS,
       compileTopicPattern,
       OPEN_ACCESS,
-      () => undefined
+      { admit: () => undefined, checkGrowth: () => undefined, isCrowded: () => false }
     )
     for (const replay of this.#log) replay()
     this.shard.start()

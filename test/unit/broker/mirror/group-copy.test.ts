@@ -134,6 +134,19 @@ describe("the copying of a mirror's groups", () => {
       expect(await fixture.offsets()).to.deep.equal({})
     })
 
+    it('that the source has deleted expire although the coordinator restarts often', async () => {
+      fixture.apply([{ kind: 'featureLevel', level: 5 }])
+      await fixture.copy({ t: 10, u: 10 })
+      for (let step = 1; step <= 5; step++) {
+        expect(await fixture.offsets()).to.deep.equal({ t: 10, u: 10 })
+        await fixture.time.advance(RETENTION_MS / 4 - CHECK_MS)
+        await reload()
+        await fixture.copy({ t: 10 })
+        await fixture.time.advance(CHECK_MS)
+      }
+      expect(await fixture.offsets()).to.deep.equal({ t: 10 })
+    })
+
     it('expire while mirrored only if the source is known not to have them', async () => {
       await fixture.copy({ t: 10, u: 10 })
       await fixture.time.advance(2 * RETENTION_MS)

@@ -320,4 +320,13 @@ describe('the cost of a request', () => {
       0
     ])
   })
+
+  it('reports both full tables in its health', async () => {
+    await using weir = await cluster.connect()
+    const { notices = [] } = await weir.admin.describeHealth()
+    const messages = notices.filter(({ code }) => code === 'table-full').map(({ message }) => message)
+    expect(messages.join('\n'))
+      .to.include('100% of max.groups=2 (100% have no members')
+      .and.include('100% of max.transactional.ids=2')
+  })
 })

@@ -14,6 +14,7 @@ import { ShareManager, type ShareManagerDependencies } from '../../../../../brok
 import type { AcknowledgeType, ShareConsumer, SharePartitionStatus } from '../../../../../broker/share/share-types.ts'
 import { dueTimeHeader } from '../../../../../src/lib/base/due-time.ts'
 import { ok, valueOf, WeirError } from '../../../../../src/lib/base/error-code.ts'
+import { TableBudget } from '../../../../../src/lib/base/memory/table-budget.ts'
 import { NODE } from '../../../../../src/lib/base/principal.ts'
 import { buildBatch } from '../../../../../src/lib/records/builder.ts'
 import { paddingBatch } from '../../../../../src/lib/records/padding.ts'
@@ -177,6 +178,7 @@ export class VirtualQueue implements AsyncDisposable {
       replicas,
       image,
       recordJobLoss: (loss: unknown) => Promise.resolve(this.losses.push(loss) > 0),
+      tables: new TableBudget(2 ** 30),
       parkedMemory: this.memory,
       letters: this.letters,
       sendUpdate: (_group: string, update: ShareStateUpdate) => Promise.resolve(ok(this.#store(update))),

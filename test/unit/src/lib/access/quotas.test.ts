@@ -29,6 +29,13 @@ describe('quotas', () => {
     expect([quotas.isEmpty, quotas.delayMs(user('alice'), BYTES)]).to.deep.equal([true, 0])
   })
 
+  it('tell apart long client ids that differ only at their end', () => {
+    set([{ clientId: null }, 1_000])
+    const client = (end: string) => user('alice', 'x'.repeat(30_000) + end)
+    quotas.record(client('a'), BYTES, 3_000)
+    expect(['a', 'b'].map((end) => quotas.delayMs(client(end), BYTES))).to.deep.equal([2_000, 0])
+  })
+
   it('allow a burst of one second and throttle the excess', async () => {
     set([{ user: 'alice' }, 1_000])
     quotas.record(user('alice'), BYTES, 1_000)

@@ -8,7 +8,7 @@ import { RECORD_FORMATS } from '../../../../../broker/group/group-record-codec.t
 import { seededRandom } from '../../../../../src/lib/base/seeded-random.ts'
 import { compile, type KafkaCodec } from '../../../../../src/lib/kafka/message-codec.ts'
 import { PartsWriter } from '../../../../../src/lib/kafka/parts-writer.ts'
-import type { Shape } from '../../../../../src/lib/kafka/schema.ts'
+import { WEIR_TAG, type Shape } from '../../../../../src/lib/kafka/schema.ts'
 import { repoPath } from '../../../../support/paths.ts'
 import { APIS } from './apis.ts'
 import { sampleStruct, SHORT } from './samples.ts'
@@ -57,11 +57,12 @@ function recordMessages(): GoldenMessage[] {
   })
 }
 
-/** Returns a value for every field. No value is null or an empty list. */
+/** Returns a value for every field that Kafka has. No value is null or an empty list. */
 function fullSample(shape: Shape, version: number): Record<string, unknown> {
-  const names = Object.keys(shape).filter(
-    (name) => shape[name]!.traits.first <= version && version <= shape[name]!.traits.last
-  )
+  const names = Object.keys(shape).filter((name) => {
+    const { first, last, tag } = shape[name]!.traits
+    return first <= version && version <= last && tag < WEIR_TAG
+  })
   for (let seed = 0; ; seed++) {
     const sample = sampleStruct(shape, version, seededRandom(seed), SHORT)
     const isFull = names.every((name) => {
