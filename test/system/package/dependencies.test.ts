@@ -30,4 +30,11 @@ describe('the dependencies of the package', () => {
     expect(embedded).to.include('@aws-sdk/client-s3')
     for (const name of embedded) expect(licences, name).to.match(new RegExp(`^==== ${name} [\\d.]+ \\S`, 'm'))
   })
+
+  it('are listed with the license text of the code that they embed themselves', () => {
+    const licences = readFileSync(repoPath('dist/bundle/licences.txt'), 'utf8')
+    const textOf = (name: string) => licences.split(/^==== /m).find((entry) => entry.startsWith(`${name} `))
+    expect(textOf('@bokuweb/zstd-wasm')).to.match(/Meta Platforms[^]*Redistribution and use[^]*Emscripten/)
+    expect(textOf('protobufjs')).to.contain('Google Inc.')
+  })
 })
