@@ -40,6 +40,13 @@ export interface LoaderOptions {
   readonly ports?: { readonly clock: Clock; readonly timers: Timers } | undefined
 }
 
+interface Resolved {
+  readonly characters: number
+  readonly references: readonly ResolvedReference[]
+  /** True if a name also refers to a newer version of its subject than the one that was chosen. */
+  readonly skipsNewer: boolean
+}
+
 type WithinDeadline = <T>(request: Promise<T>) => Promise<T>
 
 /** Its methods reject with a `SchemaRegistryError`. Failures are not cached. */
@@ -88,17 +95,29 @@ export class SchemaLoader {
       if (!SCHEMA_TYPES.includes(type)) {
         throw new InvalidSchemaError(`unknown type ${quote(type)}: expected one of ${SCHEMA_TYPES.join(', ')}`)
       }
-      const { characters, references } = await this.#resolveReferences(definition, within)
-      const isUntrusted = this.#options.isolate && this.#registry.url !== undefined
-      const [format] = await Promise.all([
-        loadFormat(type),
-        isUntrusted ? trialParse({ schemaType: type, schema, references }) : undefined
-      ])
-      return { type, characters, parsed: format.parse(schema, references) }
+      const resolved = await this.#resolveReferences(definition, within, 'first')
+      const first = await this.#parseResolved(type, schema, resolved)
+      if (!resolved.skipsNewer || first.parsed.includes === undefined) return first
+      // A program has one version of each Protobuf file, usually the newest. An older one would hide its new fields.
+      const newest = await this.#resolveReferences(definition, within, 'newest')
+        .then((found) => this.#parseResolved(type, schema, found))
+        .catch((error: unknown) => {
+          if (!(error instanceof InvalidSchemaError)) throw error
+        })
+      return newest?.parsed.includes?.(first.parsed) === true ? newest : first
     } catch (error) {
       const isInvalid = error instanceof InvalidSchemaError || error instanceof RangeError
       throw isInvalid ? registryError(INVALID_SCHEMA, `invalid schema: ${error.message}`) : asRegistryError(error)
     }
+  }
+
+  async #parseResolved(type: SchemaType, schema: string, { characters, references }: Resolved): Promise<LoadedSchema> {
+    const isUntrusted = this.#options.isolate && this.#registry.url !== undefined
+    const [format] = await Promise.all([
+      loadFormat(type),
+      isUntrusted ? trialParse({ schemaType: type, schema, references }) : undefined
+    ])
+    return { type, characters, parsed: format.parse(schema, references) }
   }
 
   async #load(key: SchemaKey): Promise<LoadedSchema> {
@@ -135,10 +154,11 @@ export class SchemaLoader {
     return schema
   }
 
-  async #resolveReferences(root: SchemaDefinition, within: WithinDeadline) {
-    const references: ResolvedReference[] = []
-    const names = new Set<string>()
-    let characters = 0
+  /** `choice` applies if a name occurs twice. Registries take the first occurrence. */
+  async #resolveReferences(root: SchemaDefinition, within: WithinDeadline, choice: 'first' | 'newest') {
+    const references = new Map<string, ResolvedReference>()
+    const chosen = new Map<string, SchemaReference>()
+    let [characters, count, skipsNewer] = [0, 0, false]
     const visit = async (definition: SchemaDefinition): Promise<void> => {
       characters += definition.schema.length
       for (const { name, subject } of definition.references ?? []) characters += name.length + subject.length + 1
@@ -146,17 +166,22 @@ export class SchemaLoader {
         throw new InvalidSchemaError(`with its references, it exceeds the limit of ${SOURCE_CHARACTERS_MAX} characters`)
       }
       for (const reference of definition.references ?? []) {
-        if (names.has(reference.name)) continue
-        if (names.add(reference.name).size > MAX_REFERENCES) {
+        const { name } = reference
+        const earlier = chosen.get(name)
+        const isNewer = earlier?.subject === reference.subject && reference.version > earlier.version
+        skipsNewer ||= isNewer && choice === 'first'
+        if (earlier !== undefined && !(isNewer && choice === 'newest')) continue
+        chosen.set(name, reference)
+        if (++count > MAX_REFERENCES) {
           throw new InvalidSchemaError(`it exceeds the limit of ${MAX_REFERENCES} references`)
         }
         const referenced = await within(this.#fetchReference(reference))
         await visit(referenced)
-        references.push({ name: reference.name, schema: referenced.schema })
+        if (chosen.get(name) === reference) references.set(name, { name, schema: referenced.schema })
       }
     }
     await visit(root)
-    return { characters, references }
+    return { characters, references: [...references.values()], skipsNewer }
   }
 
   async #fetchReference({ subject, version }: SchemaReference): Promise<SchemaDefinition> {

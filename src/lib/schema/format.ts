@@ -45,6 +45,8 @@ export interface ParsedSchema {
   warnings?(): string[]
   /** Describes the compatible changes that make other libraries misread values. */
   changeWarnings?(older: this): string[]
+  /** Protobuf: true if this schema has every field and enum value that records of `other` can contain. */
+  includes?(other: this): boolean
   /** Avro: returns the canonical text with the referenced types expanded. */
   resolve?(): string
   /**

@@ -11,6 +11,7 @@ import type { ResolvedReference } from '../types.ts'
 import type { SchemaValue } from '../value.ts'
 import { findIncompatibilities } from './compatibility.ts'
 import { compile, type CompiledSchema } from './compile.ts'
+import { includesFields } from './inclusion.ts'
 import { copyInIndexOrder } from './map-entries.ts'
 import { decodePayload, encodePayload } from './payload.ts'
 import { print } from './print.ts'
@@ -52,6 +53,10 @@ export class ProtobufSchema implements ParsedSchema {
     return source.proto.dependency
       .filter((path) => registry.getFile(path) === undefined)
       .map((path) => `the import ${quote(path)} and its options are ignored: it has no reference`)
+  }
+
+  includes(other: ProtobufSchema): boolean {
+    return includesFields(this.file, other.file)
   }
 
   decode(payload: Uint8Array, _reader?: ProtobufSchema, messageName?: string): SchemaValue {
