@@ -28,7 +28,7 @@ export async function getSchema(scope: RequestScope, request: GetSchemaRequest):
   if (guid !== undefined) await indexGuids(scope)
   const id = guid === undefined ? request.id : requireGuid(scope, guid)
   authorizeId(scope, id)
-  return { error: null, schema: await formatDefinition(scope, id, request) }
+  return { error: null, schema: await formatDefinition(scope, id, request), ...(guid !== undefined && { id }) }
 }
 
 function requireGuid(scope: RequestScope, guid: string): number {

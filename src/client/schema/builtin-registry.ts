@@ -29,14 +29,17 @@ export interface VersionSummary extends Omit<wire.SchemaVersion, 'schema'> {
   readonly type: SchemaType
 }
 
-/** Adds what the console needs, and Confluent's API lacks. It is not part of the SDK's public interface. */
+/** Adds what the console and the REST API need. It is not part of the SDK's public interface. */
 export interface BuiltinRegistry extends SchemaRegistry {
   /** Lists versions without their text, which requires only DESCRIBE. */
   scanSummaries(selection: VersionSelection): AsyncIterable<VersionSummary>
   /** Resolves with true if the cluster's feature level lets it store metadata, rules and imported GUIDs. */
   hasContracts(): Promise<boolean>
+  /** Resolves with undefined if no schema has the GUID. */
+  findIdByGuid(guid: string): Promise<number | undefined>
 }
 
+const [SCHEMA_NOT_FOUND, STORE_ERROR] = [40403, 50001]
 const ALL_VERSIONS = { prefix: '', deleted: false, deletedOnly: false, latestOnly: false, withSchemas: false }
 
 /** With `random`, each deletion gets a request id, so that the registry applies it once however often it is retried. */
@@ -139,7 +142,16 @@ export function builtinRegistry(callBroker: BrokerCall, random?: Random): Builti
     }
   })
   const scanSummaries = (selection: VersionSelection) => scanVersions(selection, {}, summaryOf)
-  return { ...checked, url: undefined, hasContracts, scanSummaries }
+  const findIdByGuid = (guid: string) => findId(callBroker, guid)
+  return { ...checked, url: undefined, findIdByGuid, hasContracts, scanSummaries }
+}
+
+async function findId(callBroker: BrokerCall, guid: string): Promise<number | undefined> {
+  const { error, id } = await callBroker(methods.schemas.getSchema, { id: -1, guid, ...formatOf(undefined) })
+  if (error?.code === SCHEMA_NOT_FOUND) return undefined
+  if (error) throw registryError(error.code, error.message)
+  if (id !== undefined) return id
+  throw registryError(STORE_ERROR, 'finding the id of a GUID needs release 0.6', 'upgrade all brokers')
 }
 
 function withRejections(callBroker: BrokerCall) {

@@ -65,6 +65,10 @@ describe('data contracts and GUIDs @slow', () => {
     expect(added).to.include({ guid })
     expect(await find(`GET /schemas/guids/${guid}`)).to.deep.equal(added)
     expect(await find(`GET /schemas/guids/${guid.replaceAll(/\d/g, '0')}`)).to.include({ code: 40403 })
+    const read = async (line: string) => JSON.parse((await rest(cluster.schemaRegistry, line)).text) as { id: number }
+    const { id } = await read('GET /subjects/whole/versions/1')
+    expect(await read(`GET /schemas/guids/${guid}/ids`)).to.deep.equal([{ context: '.', id }])
+    expect(await read(`GET /schemas/guids/${guid.replaceAll(/\d/g, '0')}/ids`)).to.deep.equal([])
   })
 
   it("passes rules on to a producer's own schema, until a version removes them", async () => {

@@ -1,5 +1,6 @@
 // The routes under /schemas, which find schemas by id or list all of them.
 
+import type { BuiltinRegistry } from '../../../../client/schema/builtin-registry.ts'
 import type { RegisteredSchema, SubjectVersion } from '../../../../client/schema/registry-types.ts'
 import { SCHEMA_TYPES } from '../../../../lib/schema/types.ts'
 import { flagsOf, formatOf, idOf, paged, pageOf, prefixOf } from '../parameters.ts'
@@ -16,6 +17,11 @@ export const SCHEMA_ROUTES: readonly Route[] = [
   route('GET', '/schemas/guids/:guid', async (r) =>
     schemaBody(await r.registry.getSchemaByGuid!(r.path.guid!, formatOf(r)))
   ),
+  // Confluent's registry lists one id for each context, and none for an unknown GUID.
+  route('GET', '/schemas/guids/:guid/ids', async (r) => {
+    const id = await (r.registry as BuiltinRegistry).findIdByGuid(r.path.guid!)
+    return id === undefined ? [] : [{ context: '.', id }]
+  }),
   route('GET', '/schemas/types', () => SCHEMA_TYPES),
   listing('/schemas', async function* (r) {
     const options = { ...prefixOf(r), ...pageOf(r), ...flagsOf(r, 'deleted', 'latestOnly') }

@@ -6,9 +6,13 @@ import type { SchemaDefinition as _weir_v1_SchemaDefinition, SchemaDefinition__O
 export interface GetSchemaResponse {
   'error'?: (_weir_v1_SchemaRejection | null);
   'schema'?: (_weir_v1_SchemaDefinition | null);
+  'id'?: (number);
+  '_id'?: "id";
 }
 
 export interface GetSchemaResponse__Output {
   'error': (_weir_v1_SchemaRejection__Output | null);
   'schema': (_weir_v1_SchemaDefinition__Output | null);
+  'id'?: (number);
+  '_id'?: "id";
 }
