@@ -1,11 +1,12 @@
 // Implements `ProcessIo` for the real process. The SDK is loaded lazily, only by commands that connect to a cluster.
 
-import { existsSync, fstatSync, readFileSync } from 'node:fs'
+import { fstatSync, readFileSync } from 'node:fs'
 import { createInterface } from 'node:readline/promises'
 import { isatty } from 'node:tty'
 
 import { weirError } from '../lib/base/error-code.ts'
 import { currentContext } from '../lib/os/contexts.ts'
+import { tryRead } from '../lib/os/disk-error.ts'
 import { writeError } from '../lib/os/error-output.ts'
 import { onParentExit, PARENT_PIPE_VARIABLE } from '../lib/os/parent-pipe.ts'
 import { onTerminationSignals, writeOut } from '../lib/os/process.ts'
@@ -65,9 +66,9 @@ async function out(text: string | Uint8Array, mustBeRead?: 'mustBeRead'): Promis
  * descriptor.
  */
 function inputFile(): ReturnType<ProcessIo['inputFile']> {
-  const position = '/proc/self/fdinfo/0'
-  if (!existsSync(position) || !fstatSync(0).isFile()) return undefined
-  const start = /^pos:\s*(\d+)$/m.exec(readFileSync(position, 'latin1'))?.[1]
+  const info = tryRead(() => readFileSync('/proc/self/fdinfo/0', 'latin1'))
+  if (info === undefined || !fstatSync(0).isFile()) return undefined
+  const start = /^pos:\s*(\d+)$/m.exec(info)?.[1]
   return start === undefined ? undefined : { fd: 0, start: Number(start) }
 }
 

@@ -115,7 +115,7 @@ export interface ListHints {
   readonly isCached: boolean
 }
 
-/** The size of a volume. `usableBytes` is the free space available to this process. */
+/** The size of a volume. `usableBytes` is the free space available to this process. Both are 0 if they are unknown. */
 export interface DiskSpace {
   readonly totalBytes: number
   readonly usableBytes: number

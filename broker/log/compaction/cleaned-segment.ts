@@ -128,8 +128,8 @@ async function removeFiles(disk: Disk, { dir, segments }: CleanedSegmentOptions)
 }
 
 async function checkSpace(disk: Disk, { dir, minFreeBytes }: CleanedSegmentOptions): Promise<void> {
-  const { usableBytes } = await disk.space(dir)
-  if (usableBytes >= minFreeBytes) return
+  const { totalBytes, usableBytes } = await disk.space(dir)
+  if (totalBytes === 0 || usableBytes >= minFreeBytes) return
   throw new DiskError(
     'ENOSPC',
     dir,

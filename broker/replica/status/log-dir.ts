@@ -42,12 +42,12 @@ export async function describeLogDir(
 ): Promise<LogDir> {
   throwIf(access.authorize(principal, actionOf('Data/DescribeLogDir')))
   const space = await disk.space(dir).catch((error: unknown) => {
-    if (error instanceof DiskError) return { totalBytes: -1, usableBytes: -1 }
+    if (error instanceof DiskError) return undefined
     throw error
   })
   return {
     path: dir,
-    ...space,
+    ...(space !== undefined && space.totalBytes > 0 ? space : { totalBytes: -1, usableBytes: -1 }),
     replicas: replicas.partitions().map(({ topic, index, log, offsetLag, heldWrites }) => ({
       topic,
       partition: index,

@@ -1,11 +1,12 @@
 // Runs a Node.js program as a child process, and exchanges messages with it.
 
 import { fork } from 'node:child_process'
-import { existsSync, readdirSync } from 'node:fs'
+import { readdirSync } from 'node:fs'
 import type { Socket } from 'node:net'
-import { constants, getPriority, setPriority } from 'node:os'
 
 import { noop } from '../base/async.ts'
+import { tryRead } from './disk-error.ts'
+import { lowerPriority } from './priority.ts'
 
 /** How much of the child's stderr is kept to explain its exit. */
 const OUTPUT_CHARS_MAX = 2_000
@@ -100,15 +101,7 @@ export function sendToParent(message: object): void {
  * many seconds on a busy machine.
  */
 export function lowerProcessPriority(): void {
-  const niceness = Math.max(getPriority(), constants.priority.PRIORITY_BELOW_NORMAL)
   // On Linux, each thread has its own priority, which new threads inherit.
-  const threads = existsSync(THREADS) ? readdirSync(THREADS).map(Number) : []
-  for (const id of [0, ...threads]) {
-    try {
-      setPriority(id, niceness)
-    } catch (error) {
-      // The thread has exited, or a sandbox forbids the call.
-      if ((error as NodeJS.ErrnoException).code !== 'ERR_SYSTEM_ERROR') throw error
-    }
-  }
+  const threads = tryRead(() => readdirSync(THREADS).map(Number)) ?? []
+  for (const id of [0, ...threads]) lowerPriority(id)
 }

@@ -6,7 +6,7 @@ import { promisify } from 'node:util'
 
 import { alignedBuffer } from '../base/aligned-buffer.ts'
 import type { WriteThroughFile } from '../ports.ts'
-import { asDiskError, errnoOf } from './disk-error.ts'
+import { asDiskError, isRefused } from './disk-error.ts'
 
 const open = promisify(fs.open)
 const write = promisify(fs.write)
@@ -26,7 +26,7 @@ export async function createDirect(path: string): Promise<WriteThroughFile | und
     return directFile(fd, path)
   } catch (error) {
     if (fd !== undefined) fs.closeSync(fd)
-    if (errnoOf(error) === 'EINVAL') return undefined
+    if (isRefused(error)) return undefined
     throw asDiskError(error, path, 'create for direct I/O')
   }
 }

@@ -13,6 +13,7 @@ const ADVICE: Readonly<Record<string, string>> = {
   EBADMSG: 'the data is corrupt: check the disk, and let replication restore the data',
   EIO: 'the device failed: check the kernel log, replace the disk, and let replication restore the data'
 }
+const REFUSALS: ReadonlySet<string | undefined> = new Set(['EPERM', 'EACCES', 'ENOSYS', 'ENOTSUP', 'EINVAL'])
 
 /**
  * Converts a system call error. `operation` completes the phrase "cannot …". Any other error is a bug and is rethrown.
@@ -46,6 +47,11 @@ function isSystemError(error: unknown): error is SystemError {
 /** Returns the errno name of a failed system call, or undefined for any other error. */
 export function errnoOf(error: unknown): string | undefined {
   return isSystemError(error) ? error.code : undefined
+}
+
+/** True if a sandbox or a file system does not allow or implement a call, as opposed to a fault of the disk. */
+export function isRefused(error: unknown): boolean {
+  return REFUSALS.has(errnoOf(error))
 }
 
 /** Returns the result of `read`, or undefined on a system error such as a missing or unreadable file. */

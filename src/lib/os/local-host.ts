@@ -5,6 +5,7 @@ import { isIPv6 } from 'node:net'
 import { networkInterfaces } from 'node:os'
 
 import { bareHost, isLoopback, parseAddress } from '../base/address.ts'
+import { tryRead } from './disk-error.ts'
 
 /** The timeout for resolving a peer's host name. */
 const LOOKUP_TIMEOUT_MS = 2_000
@@ -16,7 +17,8 @@ const LOOKUP_TIMEOUT_MS = 2_000
 export async function findLocalHost(peers: readonly string[], allowIpv6: boolean): Promise<string | undefined> {
   const families = allowIpv6 ? (['udp4', 'udp6'] as const) : (['udp4'] as const)
   const routed = await Promise.all(peers.flatMap((peer) => families.map((family) => sourceAddress(peer, family))))
-  const configured = Object.values(networkInterfaces())
+  // A sandbox without netlink sockets cannot list the interfaces.
+  const configured = Object.values(tryRead(networkInterfaces) ?? {})
     .flatMap((addresses = []) => addresses)
     .filter(({ family, internal }) => !internal && (allowIpv6 || family === 'IPv4'))
     .sort((a, b) => a.family.localeCompare(b.family))

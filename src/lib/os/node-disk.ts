@@ -5,7 +5,7 @@ import { promisify } from 'node:util'
 
 import type { Disk } from '../ports.ts'
 import { createDirect } from './direct-file.ts'
-import { asDiskError, errnoOf } from './disk-error.ts'
+import { asDiskError, errnoOf, isRefused } from './disk-error.ts'
 import { lockPath } from './file-lock.ts'
 import { NodeFile } from './node-file.ts'
 import { openFilesMax } from './open-files-limit.ts'
@@ -24,6 +24,15 @@ function denyOtherUsers(dir: string): void {
   } catch (error) {
     // Only the owner may change a mode, and some volumes have none. The operator controls access to those.
     if (errnoOf(error) === undefined) throw error
+  }
+}
+
+async function setModifiedMs(path: string, ms: number): Promise<void> {
+  try {
+    await fs.promises.utimes(path, ms / 1000, ms / 1000)
+  } catch (error) {
+    // The file then looks newer, which only extends its retention.
+    if (!isRefused(error)) throw error
   }
 }
 
@@ -58,8 +67,7 @@ export function nodeDisk(): Disk {
     exists: (path) => attempt(path, 'look up', () => exists(path)),
     identityOf: (path) => attempt(path, 'look up', () => identityOf(path)),
     modifiedMs: (path) => attempt(path, 'look up', async () => Math.ceil((await fs.promises.stat(path)).mtimeMs)),
-    setModifiedMs: (path, ms) =>
-      attempt(path, 'set the modification time', () => fs.promises.utimes(path, ms / 1000, ms / 1000)),
+    setModifiedMs: (path, ms) => attempt(path, 'set the modification time', () => setModifiedMs(path, ms)),
     makeDir: (dir, options) =>
       attempt(dir, 'create directory', async () => {
         await fs.promises.mkdir(dir, { recursive: true })

@@ -21,7 +21,8 @@ export function connectTcp(address: string, handlers: OutgoingHandlers, tls?: Cl
     return { write: noop, destroy: noop }
   }
   let reason: string | undefined
-  socket.setNoDelay()
+  // Before the socket is connected, a refusal of the option would fail the attempt.
+  socket.once('connect', () => socket.setNoDelay())
   socket.once(tls === undefined ? 'connect' : 'secureConnect', () => handlers.open())
   socket.on('error', (error) => {
     reason ??= reasonOf(error)

@@ -2,10 +2,11 @@
 // same module, which contains the functions and their caller. The main thread uses `WorkerClient`, and the worker uses
 // `serveThread`.
 
-import { constants, getPriority, platform, setPriority } from 'node:os'
+import { platform } from 'node:os'
 import { parentPort, Worker, workerData, type MessagePort } from 'node:worker_threads'
 
 import { DiskError } from '../ports.ts'
+import { lowerPriority } from './priority.ts'
 
 export type ThreadFunctions<Name extends string> = Readonly<
   Record<Name, (request: never, signal: AbortSignal, onProgress: () => void) => Promise<unknown>>
@@ -170,12 +171,10 @@ export function serveThread<Name extends string>(module: string, functions: () =
 
 /**
  * Lowers the priority of the calling thread, so that other threads on the same core get more CPU time. Applies only on
- * Linux, because elsewhere priority is per process. Does nothing if the priority is already below the target, because
- * only root may raise a priority.
+ * Linux, because elsewhere priority is per process.
  */
 export function lowerThreadPriority(): void {
-  const niceness = constants.priority.PRIORITY_BELOW_NORMAL
-  if (platform() === 'linux' && getPriority(0) < niceness) setPriority(0, niceness)
+  if (platform() === 'linux') lowerPriority(0)
 }
 
 function serializeError(error: unknown): SerializedError {

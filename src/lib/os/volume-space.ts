@@ -9,6 +9,7 @@ import { resolve } from 'node:path'
 
 import type { DiskSpace } from '../ports.ts'
 import { commandOutput } from './command-output.ts'
+import { isRefused } from './disk-error.ts'
 
 /**
  * Returns a function for measuring the total and usable space on a directory's volume. The function runs df at most
@@ -17,10 +18,21 @@ import { commandOutput } from './command-output.ts'
 export function volumeMeter(): (dir: string) => Promise<DiskSpace> {
   const fragmentBytesByDir = new Map<string, number>()
   return async (dir) => {
-    const stats: fs.StatsFs & { readonly frsize?: number } = await fs.promises.statfs(dir)
+    const stats = await statVolume(dir)
+    if (stats === undefined) return { totalBytes: 0, usableBytes: 0 }
     const unit = stats.frsize || (fragmentBytesByDir.get(dir) ?? (await fragmentBytes(dir, stats)))
     fragmentBytesByDir.set(dir, unit)
     return { totalBytes: unit * stats.blocks, usableBytes: unit * stats.bavail }
+  }
+}
+
+/** Resolves with undefined if the call is refused. */
+async function statVolume(dir: string): Promise<(fs.StatsFs & { readonly frsize?: number }) | undefined> {
+  try {
+    return await fs.promises.statfs(dir)
+  } catch (error) {
+    if (isRefused(error)) return undefined
+    throw error
   }
 }
 

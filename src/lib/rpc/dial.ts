@@ -75,8 +75,8 @@ export function dialSocket(
     })
   }
   // TLS sockets ignore the `noDelay` option, so disable Nagle's algorithm explicitly. Otherwise small writes would wait
-  // up to 40 ms for a delayed TCP ACK.
-  return socket.setNoDelay()
+  // up to 40 ms for a delayed TCP ACK. Before the socket is connected, a refusal of the option would fail the attempt.
+  return socket.prependOnceListener('connect', () => socket.setNoDelay())
 }
 
 /** Returns options that verify the server's certificate against `host`. TLS forbids sending an IP address as SNI. */

@@ -8,7 +8,7 @@ import * as fs from 'node:fs'
 import { promisify } from 'node:util'
 
 import { alignedBuffer } from '../../base/aligned-buffer.ts'
-import { errnoOf } from '../disk-error.ts'
+import { errnoOf, isRefused } from '../disk-error.ts'
 import {
   IS_SUPPORTED_PLATFORM,
   MAP_SHARED,
@@ -40,7 +40,7 @@ export async function detachPage(fd: number, position: number): Promise<void> {
     await write(direct, block, 0, BLOCK_BYTES, start)
   } catch (error) {
     // Where direct I/O is unavailable, `canDetachPages` is false, so nothing was sent.
-    if (!['EINVAL', 'ENOENT', 'EACCES', 'ENOTSUP'].includes(errnoOf(error) ?? '')) throw error
+    if (!isRefused(error) && errnoOf(error) !== 'ENOENT') throw error
   } finally {
     if (direct !== undefined) fs.closeSync(direct)
   }
