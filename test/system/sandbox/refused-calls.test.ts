@@ -26,7 +26,7 @@ const CALLS = [
   'socket-options',
   'interfaces'
 ]
-const WORKLOAD = fileURLToPath(new URL('./workload.js', import.meta.url))
+const WORKLOAD = fileURLToPath(new URL('./main.js', import.meta.url))
 const WORKLOAD_TIMEOUT_MS = 200_000
 
 describe('a cluster in a sandbox', () => {
