@@ -234,6 +234,8 @@ class RunningCluster implements Cluster {
         if (await condition(await this.#client())) return
       } catch (error) {
         if (!(error instanceof WeirError)) throw error
+        // If the test has emptied every controller's disk, the controllers have formed a new cluster.
+        if (error.name === 'INCONSISTENT_CLUSTER_ID') await this.#resetClient()
         const isUnknown = error.name === 'UNKNOWN_TOPIC_OR_PARTITION'
         if (isUnknown && clock.monotonicMs() > startedMs + UNKNOWN_TOPIC_MS) throw error
       }
