@@ -309,11 +309,12 @@ export const SWARM_MUTANTS: readonly Mutant[] = [
     ]
   },
   {
-    id: 760,
+    id: 962,
     title: 'a node accepts calls that are meant for another node',
     breaks: 'the cluster and its clients recover from swapped addresses',
     tool: 'swarm',
     budget: 20,
+    features: 'only swapped addresses,-failback,-handovers',
     edits: [
       {
         file: 'src/lib/rpc/recipient.ts',

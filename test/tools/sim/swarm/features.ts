@@ -107,6 +107,7 @@ const PRESETS = new Map([
   ['only undelete', only('undelete', [...LOG_FEATURES, 'classic group', 'SDK exactly-once', 'absent replica'])],
   ['only schemas', only('schemas', ['ACLs', 'absent replica', 'moved internal replicas'])],
   ['only thin clients', only('thin clients', [...LOG_FEATURES, 'added partitions'])],
+  ['only swapped addresses', only('swapped addresses', ['SDK group'])],
   ['only queues', only('queues', ['retention', 'trim', 'new transactions', 'finalized upgrade'])],
   [
     'only mirrors',
