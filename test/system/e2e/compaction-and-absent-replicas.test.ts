@@ -78,6 +78,7 @@ describe('compaction and an absent replica', () => {
     await missDeletions('removed')
     await compact(cluster, weir, 'removed', 3)
     await lead('removed', [2, 1, ABSENT])
+    await compact(cluster, weir, 'removed')
     expect(await readWithSdk(weir, 'removed')).to.deep.equal(['kept=new', 'later=new'])
     await cluster.broker(2).powerLoss()
     await cluster.broker(2).start()

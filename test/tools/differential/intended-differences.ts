@@ -385,7 +385,7 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
       '[rebuilt](operations.md#log-compaction-and-tombstones)',
     kafka: 'The replica keeps the deleted keys and open transactions',
     why: 'The replica may become the leader',
-    cost: 'The partition is copied again, and an offline follower delays tombstone removal on its leader'
+    cost: 'The partition is copied again, and an offline follower delays tombstone removal on all replicas'
   },
   {
     here: 'Compaction keeps the headers of the last five batches of an idempotent producer',

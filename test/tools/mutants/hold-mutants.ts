@@ -25,7 +25,7 @@ export const HOLD_MUTANTS: readonly Mutant[] = [
     breaks: 'P17',
     tool: 'swarm',
     budget: 30,
-    features: 'only retention,finalized upgrade',
+    features: 'only queues,-queues,-trim,retention,finalized upgrade',
     edits: [
       {
         file: FOLLOWER_HOLDS,
