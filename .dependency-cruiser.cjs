@@ -123,6 +123,7 @@ module.exports = {
     only('src/lib/ports[.]ts', 'src/lib/schema/parser/port[.]ts$', 'src/lib/base/'),
     only('src/lib/error-boundary[.]ts', ports, 'src/lib/base/'),
     only('src/lib/os/', ports, 'src/lib/base/'),
+    only('src/lib/time/', ports, 'src/lib/base/'),
     only('src/lib/observe/', ports, sockets, 'src/lib/base/'),
     only('src/lib/config/', ports, 'src/lib/(base|metadata)/'),
     only('src/lib/records/', 'src/lib/base/'),

@@ -13,6 +13,7 @@ import { BROKER_KEYS, type BrokerConfig, type NodeAddress } from '../src/lib/con
 import { LiveConfig } from '../src/lib/config/live-config.ts'
 import { DataDirectoryMonitor } from '../src/lib/observe/data-directory.ts'
 import type { Ports } from '../src/lib/ports.ts'
+import { withClusterClock, type ClusterClock, type NodePorts } from '../src/lib/time/cluster-clock.ts'
 import type { BrokerLifecycleHooks, BrokerState } from './cluster/broker-lifecycle.ts'
 import type { Readiness } from './cluster/broker-readiness.ts'
 import { DirectoryEpochs } from './cluster/directory-epochs.ts'
@@ -111,6 +112,7 @@ export interface BrokerOptions {
   readonly onRejected?: () => void
   /** Called with the broker's internals before it starts. The simulator's read-only invariant checkers use this. */
   readonly observe?: (internals: {
+    readonly clock: ClusterClock
     readonly logs: LogManager
     readonly replicas: ReplicaManager
     readonly metadata: MetadataLoader
@@ -143,7 +145,7 @@ export async function startBroker(
   nodePorts: Ports,
   options: BrokerOptions = {}
 ): Promise<RunningBroker> {
-  const ports = { ...nodePorts, logger: nodePorts.logger.with({ broker: loaded['node.id'] }) }
+  const ports = withClusterClock({ ...nodePorts, logger: nodePorts.logger.with({ broker: loaded['node.id'] }) })
   const live = new LiveConfig(BROKER_KEYS, loaded, ports.logger, options.processes)
   const config = live.values
   const components = await createComponents(live, ports, options)
@@ -181,7 +183,7 @@ export async function startBroker(
 /** The builders subscribe to metadata changes, so their order here is the order in which each change is applied. */
 async function createComponents(
   live: LiveConfig<typeof BROKER_KEYS>,
-  ports: Ports,
+  ports: NodePorts,
   options: BrokerOptions
 ): Promise<BrokerComponents> {
   const config = live.values
@@ -231,7 +233,7 @@ async function createComponents(
     lostFile: () => logs.findLostFile(),
     onLost: (path) => void exitAfterDirectoryLoss(path, ports, membership, replicas)
   })
-  options.observe?.({ logs, replicas, metadata, memory, groups, shares })
+  options.observe?.({ clock, logs, replicas, metadata, memory, groups, shares })
   try {
     const listeners = await openListeners(
       config,
@@ -352,7 +354,7 @@ async function shutDown(config: BrokerConfig, components: BrokerComponents): Pro
 
 function createLifecycleHooks(
   config: BrokerConfig,
-  ports: Ports,
+  ports: NodePorts,
   components: BrokerComponents,
   options: BrokerOptions
 ): BrokerLifecycleHooks {
@@ -361,6 +363,7 @@ function createLifecycleHooks(
   const kafkaAddress = writeListeners(advertised.kafka)
   return {
     stored: logs.stored,
+    clock: ports.clock,
     registration: () => ({
       clusterId: config['cluster.id'],
       brokerId: membership.brokerId,

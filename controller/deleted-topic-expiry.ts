@@ -28,7 +28,7 @@ export class DeletedTopicExpiry {
     this.#timer ??= deps.timers.after(CHECK_MS, () => {
       this.#timer = undefined
       this.schedule()
-      const nowMs = deps.clock.wallMs()
+      const nowMs = deps.clock.agreedMs() ?? 0
       const isDue = [...deps.image().deletedTopics.values()].some(({ expiresMs }) => expiresMs <= nowMs)
       if (isDue) deps.submit({ kind: 'purgeExpiredTopics', nowMs })
     })

@@ -22,6 +22,7 @@ import type { RaftEnvelope, WatchRequest } from '../src/lib/rpc/messages.ts'
 import { forNodesOnly } from '../src/lib/rpc/node-callers.ts'
 import { methods } from '../src/lib/rpc/protos.ts'
 import { dialNode, nodeIdentity, nodeName } from '../src/lib/rpc/recipient.ts'
+import { withClusterClock, type NodePorts } from '../src/lib/time/cluster-clock.ts'
 import { ActiveController } from './active-controller.ts'
 import type { Balancer } from './balancing/balancer.ts'
 import type { LeaderRecovery } from './failover/leader-recovery.ts'
@@ -63,6 +64,7 @@ import { userService } from './service/user-service.ts'
 import type { RaftStore } from './store/raft-store.ts'
 import { StrandedBrokers } from './failover/stranded-brokers.ts'
 import { Maintenance } from './maintenance.ts'
+import { Timekeeper } from './time/timekeeper.ts'
 import { VoterAnnouncer } from './quorum/voter-announcer.ts'
 
 const CLOSE_GRACE_MS = 300
@@ -98,7 +100,7 @@ export interface ControllerOptions {
    */
   readonly controllers?: () => readonly NodeAddress[]
   /** Called before the controller starts, so that test checkers can observe its components. */
-  readonly observe?: (inside: Pick<ControllerComponents, 'controller' | 'driver' | 'sessions'>) => void
+  readonly observe?: (inside: Pick<ControllerComponents, 'clock' | 'controller' | 'driver' | 'sessions'>) => void
 }
 
 /**
@@ -118,7 +120,12 @@ export async function startController(
   let components: ControllerComponents
   let listener: Listener
   try {
-    components = connect(new LiveConfig(CONTROLLER_KEYS, config, logger), { ...ports, logger }, store, options)
+    components = connect(
+      new LiveConfig(CONTROLLER_KEYS, config, logger),
+      withClusterClock({ ...ports, logger }),
+      store,
+      options
+    )
     options.observe?.(components)
     const identity = () => nodeIdentity('controller', config, components.controller.image)
     listener = await ports.network.listen(config.listen, components.handlers, undefined, identity)
@@ -166,7 +173,12 @@ interface Readiness {
 }
 
 /** Creates all components of a controller and wires them together, without starting any of them. */
-function connect(live: LiveConfig<typeof CONTROLLER_KEYS>, ports: Ports, store: RaftStore, options: ControllerOptions) {
+function connect(
+  live: LiveConfig<typeof CONTROLLER_KEYS>,
+  ports: NodePorts,
+  store: RaftStore,
+  options: ControllerOptions
+) {
   const config = live.values
   const { clock, timers, network, logger } = ports
   const nodeId = config['node.id']
@@ -222,10 +234,12 @@ function connect(live: LiveConfig<typeof CONTROLLER_KEYS>, ports: Ports, store: 
     onChange: noop
   }
   const directory = createDataDirectory(config, ports, store)
+  const timekeeper = new Timekeeper({ nodeId, clock, logger, controller, controllers })
   const { driver, keepAlive, members, recovery, transport } = connectRaft(config, ports, {
     store,
     machine: createStateMachine(controller, feed, readiness),
     configured,
+    timekeeper,
     isNearlyFull: () => directory.isNearlyFull
   })
   const { access, authorizer, authenticator } = createSecurity(config, ports, () => controller.image)
@@ -256,10 +270,12 @@ function connect(live: LiveConfig<typeof CONTROLLER_KEYS>, ports: Ports, store: 
     readiness,
     recovery,
     ...servedBy(maintenance),
+    timekeeper,
     transport
   }
   const announcer: VoterAnnouncer = createVoterAnnouncer(ports, services)
   return {
+    clock,
     config,
     controller,
     directory,
@@ -390,6 +406,7 @@ interface ServiceDependencies {
   readonly balancer: Balancer
   readonly leaderRecovery: LeaderRecovery
   readonly loadReports: LoadReports
+  readonly timekeeper: Timekeeper
   readonly transport: RaftTransport
 }
 
@@ -419,7 +436,8 @@ function createServices(ports: Ports, services: ServiceDependencies) {
     releaseOf,
     isFollowing: (id) => transport.isFollowing(id),
     lastContactMs: (id) => transport.lastContactMs(id),
-    isNearlyFull: (id) => transport.isNearlyFull(id)
+    isNearlyFull: (id) => transport.isNearlyFull(id),
+    describeClocks: () => services.timekeeper.describe()
   }
   sampleClusterMetrics(ports.metrics, cluster)
   const stops = new StopService(cluster, new ErrorBoundary(ports, { task: 'stop reservation' }))

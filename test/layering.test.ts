@@ -35,6 +35,7 @@ const FORBIDDEN: readonly (readonly [string, string, string])[] = [
   ['src/lib/ports.ts', 'src/lib/metadata/image.ts', 'src/lib/ports[.]ts imports only allowed layers'],
   ['src/lib/error-boundary.ts', 'src/lib/metadata/image.ts', 'src/lib/error-boundary[.]ts imports only allowed layers'],
   ['src/lib/os/p02.ts', 'src/lib/records/batch.ts', 'src/lib/os/ imports only allowed layers'],
+  ['src/lib/time/p03.ts', 'src/lib/os/system.ts', 'src/lib/time/ imports only allowed layers'],
   ['src/lib/observe/p03.ts', 'src/lib/os/system.ts', 'src/lib/observe/ imports only allowed layers'],
   ['src/lib/config/p04.ts', 'src/lib/records/batch.ts', 'src/lib/config/ imports only allowed layers'],
   ['src/lib/records/p05.ts', 'src/lib/metadata/image.ts', 'src/lib/records/ imports only allowed layers'],

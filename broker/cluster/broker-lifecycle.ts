@@ -19,6 +19,7 @@ import {
 } from '../../src/lib/ports.ts'
 import type { RegisterBrokerRequest, WatchRequest, WatchResponse } from '../../src/lib/rpc/messages.ts'
 import { methods } from '../../src/lib/rpc/protos.ts'
+import type { ClusterClock } from '../../src/lib/time/cluster-clock.ts'
 import type { ControllerLink } from './controller-link.ts'
 import type { MetadataLoader } from './metadata-loader.ts'
 
@@ -60,6 +61,7 @@ export interface BrokerLifecycleHooks {
   registration(): Omit<RegisterBrokerRequest, 'hasState' | 'topicIds'>
   /** The contents of the data directory when this process started. */
   readonly stored: { readonly hasReplicas: boolean; readonly topicIds: readonly string[] }
+  readonly clock: Pick<ClusterClock, 'follow' | 'reading'>
   /** Returns the state of the data directory, which is sent with each heartbeat. */
   storage(): Pick<
     WatchRequest,
@@ -297,6 +299,8 @@ export class BrokerLifecycle {
           if (code === ErrorCode.STALE_BROKER_EPOCH) this.#brokerEpoch = -1
           if (code === ErrorCode.INCONSISTENT_CLUSTER_ID) this.#hooks.onRejected(message.status?.message ?? '')
           if (code === ErrorCode.NOT_CONTROLLER && message.status?.leader?.address) hint = message.status.leader
+          // The metadata may start replicas and coordinators, which read the time.
+          if (code === 0) this.#hooks.clock.follow(message.time ?? undefined)
           worked = code === 0 && metadata.accept(message)
           if (worked) {
             if (isFirst || message.voters) link.learnVoters(peer, message.voters?.endpoints ?? [])
@@ -424,6 +428,7 @@ export class BrokerLifecycle {
       wantShutdown: this.#wantShutdown,
       wantFence: this.#wantFence,
       acceptsParts: true,
+      clock: this.#hooks.clock.reading,
       missesResponses: nowMs - this.#lastResponseMs > 2 * this.#heartbeatMs,
       unreachable,
       disconnected: [...this.#hooks.disconnectedPeers()],

@@ -204,7 +204,8 @@ export class GroupShard implements Shard<GroupRecord> {
   #expire(): void {
     this.shares.updateIdleTimes()
     this.#deleteOffsetsOfDeletedTopics()
-    const nowMs = this.#context.clock.wallMs()
+    const nowMs = this.#context.clock.agreedMs()
+    if (nowMs === undefined) return
     const retentionMs = this.#settings.offsetsRetentionMs
     for (const group of [...this.groups.all]) {
       const offsets = this.#offsets.of(group.id)

@@ -81,7 +81,7 @@ export class LogMaintenance {
 
   async applyRetention(): Promise<void> {
     this.#collectChanges()
-    const nowMs = this.#ports.clock.wallMs()
+    const nowMs = this.#ports.clock.agreedMs() ?? 0
     if (this.#firstExpiryMs <= nowMs) {
       this.#firstExpiryMs = Infinity
       for (const [hosted, expiryMs] of this.#expiryMs) {

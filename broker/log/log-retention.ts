@@ -65,11 +65,12 @@ export class LogRetention {
     const core = this.#core
     return core.runExclusive(async () => {
       if (this.isTiered && checkedEnd > 0) await this.#tier.store()
-      const nowMs = core.deps.clock.wallMs()
+      // Without an agreed time, only the size limits apply.
+      const nowMs = core.deps.clock.agreedMs() ?? 0
       core.producers.expire(nowMs - core.config.producerIdExpirationMs)
       for (const segment of core.segments.all) {
         const isNeededLocally = this.isTiered && segment.writtenMs < 0 && segment.sizeBytes > 0
-        if (segment.needsWriteTime || isNeededLocally) await segment.loadWriteTime(nowMs)
+        if (nowMs > 0 && (segment.needsWriteTime || isNeededLocally)) await segment.loadWriteTime(nowMs)
       }
       const plan = this.#plan(checkedEnd)
       if (plan.deletedSegments > 0) await this.#retire(plan)
@@ -102,7 +103,7 @@ export class LogRetention {
       retentionBytes: core.config.retentionBytes,
       highWatermark: core.highWatermark,
       logStartOffset: core.localStartOffset,
-      nowMs: core.deps.clock.wallMs()
+      nowMs: core.deps.clock.agreedMs() ?? 0
     }
   }
 
@@ -114,7 +115,7 @@ export class LogRetention {
     const core = this.#core
     // A hold can end without a change to the log.
     const isHeld = !core.segments.isEmpty && this.#unheldStart >= this.#endOf(1)
-    if (core.segments.hasRetired || isHeld) return 0
+    if (core.segments.hasRetired || isHeld || core.deps.clock.agreedMs() === undefined) return 0
     const { localRetention, producerIdExpirationMs } = core.config
     const { retentionMs } = localRetention ?? core.config
     const first = core.segments.all[0]!

@@ -139,7 +139,7 @@ export class TransactionShard implements Shard<TransactionRecord> {
     if (status === 'Ongoing') {
       // The start time may lie in the future, because it can come from another coordinator's clock.
       const nowMs = clock.monotonicMs()
-      transaction.deadlineMs ??= nowMs + timeoutMs - Math.max(clock.wallMs() - startMs, 0)
+      transaction.deadlineMs ??= nowMs + timeoutMs - Math.max((clock.agreedMs() ?? 0) - startMs, 0)
       transaction.timer = timers.after(Math.max(transaction.deadlineMs - nowMs, 0), () => {
         this.#onTimeout(transaction)
       })
@@ -245,7 +245,7 @@ export class TransactionShard implements Shard<TransactionRecord> {
   }
 
   #expire(): void {
-    const beforeMs = this.#context.clock.wallMs() - this.#deps.settings.expirationMs
+    const beforeMs = (this.#context.clock.agreedMs() ?? 0) - this.#deps.settings.expirationMs
     const expired = [...this.#transactions.values()].filter(
       ({ state }) => state.lastUpdateMs < beforeMs && !isOpen(state)
     )

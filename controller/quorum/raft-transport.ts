@@ -13,6 +13,7 @@ import { reportedRelease } from '../node-releases.ts'
 import { decodeMessage, encodeMessage, SnapshotAssembly } from './raft-codec.ts'
 import { checkHello, createHello, type HandshakeDependencies } from './raft-handshake.ts'
 import type { Message } from '../raft/types.ts'
+import type { Timekeeper } from '../time/timekeeper.ts'
 
 const RECONNECT_MS = 30
 /** The target size of the entries in one envelope, which is well below the maximum message size. */
@@ -39,6 +40,7 @@ export interface RaftTransportDependencies extends HandshakeDependencies {
   readonly logger: Logger
   /** True if the disk of `data.dir` is nearly full. The value is sent to the other controllers. */
   isNearlyFull(): boolean
+  readonly timekeeper?: Pick<Timekeeper, 'receiveFromController' | 'stamp'>
   /** Returns the host:port of a member, or an empty string for any other controller. */
   addressOf(nodeId: number): string
   receive(messages: readonly Message[]): void
@@ -180,7 +182,8 @@ export class RaftTransport {
     }
     link.nearlyFull = this.#deps.isNearlyFull()
     for (const encoded of envelopes(messages.filter(({ kind }) => kind !== 'snapshot'))) {
-      if (!stream.send({ hello: null, messages: encoded, nearlyFull: link.nearlyFull })) link.blocked = true
+      const envelope = { hello: null, messages: encoded, nearlyFull: link.nearlyFull, ...this.#deps.timekeeper?.stamp }
+      if (!stream.send(envelope)) link.blocked = true
     }
     if (snapshot === undefined) return
     link.chunks = encodeMessage(snapshot)
@@ -252,7 +255,7 @@ export class RaftTransport {
     const assembly = new SnapshotAssembly()
     this.#accepted.add(stream)
     stream.handle({
-      message: ({ hello, messages, nearlyFull }) => {
+      message: ({ clock, hello, messages, nearlyFull, time }) => {
         if (from === undefined) {
           const problem = hello === null ? 'no hello' : this.#check(hello)
           if (hello === null || problem !== undefined) {
@@ -282,7 +285,10 @@ export class RaftTransport {
           .filter((message) => message !== undefined)
           .filter((message) => this.#deps.recovery?.passes(message) ?? true)
         if (received.length > 0) this.#deps.receive(received)
-        if (received.some(({ kind }) => REPLICATION_REPLIES.has(kind))) this.#following.set(from, stream)
+        const isReply = received.some(({ kind }) => REPLICATION_REPLIES.has(kind))
+        if (isReply) this.#following.set(from, stream)
+        // A reply without a clock comes from release 0.5. Handshakes and snapshot chunks never have one.
+        if (clock || isReply) this.#deps.timekeeper?.receiveFromController(from, clock ?? undefined, time ?? undefined)
       },
       end: () => {
         stream.end()

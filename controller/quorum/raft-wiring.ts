@@ -9,6 +9,7 @@ import { RaftKeepAlive } from './raft-keep-alive.ts'
 import { RaftTransport } from './raft-transport.ts'
 import { RecoveryGate } from './recovery-gate.ts'
 import type { RaftStore } from '../store/raft-store.ts'
+import type { Timekeeper } from '../time/timekeeper.ts'
 
 /** Creates the Raft driver and wires it to a new transport, keep-alive sender and recovery gate. */
 export function connectRaft(
@@ -18,13 +19,15 @@ export function connectRaft(
     configured,
     isNearlyFull,
     machine,
-    store
+    store,
+    timekeeper
   }: {
     readonly store: RaftStore
     readonly machine: StateMachine
     /** Returns the value of `controllers`. */
     readonly configured: () => readonly NodeAddress[]
     readonly isNearlyFull: () => boolean
+    readonly timekeeper: Timekeeper
   }
 ) {
   const { clock, die, logger, metrics, network, timers } = ports
@@ -45,6 +48,7 @@ export function connectRaft(
     raft: () => driver.raft,
     addressOf: (id) => members().find((member) => member.id === id)?.address ?? '',
     isNearlyFull,
+    timekeeper,
     receive: (messages) => {
       const isOlderRelease = (transport.releaseOf(messages[0]!.from)?.featureLevel ?? 0) < FEATURE_LEVELS.diskFaults
       if (isOlderRelease) driver.skipSurvey()

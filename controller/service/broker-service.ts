@@ -26,6 +26,7 @@ import { reportedRelease } from '../node-releases.ts'
 import type { RaftDriver } from '../quorum/raft-driver.ts'
 import { canStoreHostId, canTransferAny, isCurrentDirectory } from '../state/commands.ts'
 import type { StrandedBrokers } from '../failover/stranded-brokers.ts'
+import type { Timekeeper } from '../time/timekeeper.ts'
 
 /** The maximum number of partitions in one request. */
 const PARTITIONS_MAX = 10_000
@@ -41,6 +42,7 @@ export interface BrokerServiceDependencies extends BoundaryDependencies {
   readonly loadReports: LoadReports
   readonly stranded: StrandedBrokers
   readonly feed: MetadataFeed
+  readonly timekeeper: Timekeeper
   readonly nodeId: number
   readonly clusterId: string
   readonly clock: Clock
@@ -365,6 +367,7 @@ export class BrokerStream {
   #recordReports(message: WatchRequest): void {
     const { sessions } = this.#deps
     const { id, epoch } = this.#broker!
+    this.#deps.timekeeper.receiveFromBroker(id, message.clock ?? undefined)
     for (const unreachable of message.unreachable) sessions.unreachable(unreachable, id)
     sessions.setDisconnectedPeers(id, epoch, message.disconnected)
     sessions.setSuspectedPeers(id, epoch, message.suspected?.brokers ?? [])
@@ -441,6 +444,7 @@ export class BrokerStream {
       ...(sessions.isEpochClaimed(this.#broker!.id, broker?.directoryEpoch) && { wantsDirectoryEpoch: true }),
       fenced: broker?.fenced ?? true,
       clockMs: Math.floor(this.#deps.clock.monotonicMs()),
+      time: this.#deps.timekeeper.stamp.time,
       maxHeartbeatIntervalMs: sessions.maxHeartbeatIntervalMs,
       ...(suspects.length > 0 && { suspectDisks: { brokers: suspects } }),
       ...(suspectedBy.length > 0 && { suspectedBy: { brokers: suspectedBy } }),

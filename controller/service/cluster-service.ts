@@ -25,6 +25,7 @@ import { isUnderReplicated, replicationFactor, targetReplicas } from '../../src/
 import type { Clock, Handler } from '../../src/lib/ports.ts'
 import type {
   BrokerDescription,
+  ClockHealth,
   ClusterHealth,
   DescribeClusterResponse,
   DescribeQuorumResponse,
@@ -87,6 +88,7 @@ export interface ClusterServiceDependencies {
   lastContactMs(nodeId: number): number | undefined
   /** True if the last message from a controller reported a nearly full disk. */
   isNearlyFull(nodeId: number): boolean
+  describeClocks(): ClockHealth | undefined
   /** Returns the release of a controller, or undefined if it is down. */
   releaseOf(nodeId: number): NodeRelease | undefined
 }
@@ -162,6 +164,7 @@ export function describeCluster(
   let colocated = 0
   let singleHostIsr = 0
   let stoppedMirrorTopics = 0
+  const clocks = deps.describeClocks()
   const health = {
     topics: image.topics.size,
     partitions: 0,
@@ -219,6 +222,7 @@ export function describeCluster(
       ...(colocated > 0 && { colocated }),
       ...(singleHostIsr > 0 && { singleHostIsr }),
       ...(stoppedMirrorTopics > 0 && { stoppedMirrorTopics }),
+      ...(clocks !== undefined && { clocks }),
       ...lossesAndConflicts(deps, principal, image),
       unavailableInternalTopics: [...unavailableInternal],
       stalledMoves: deps.sessions.moves.stalled(image)

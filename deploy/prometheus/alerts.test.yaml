@@ -121,6 +121,30 @@ tests:
         exp_samples:
           - { labels: '{job="bad", instance="a"}', value: 1 }
 
+  - name: WeirClockSkew
+    interval: 1m
+    input_series:
+      - { series: 'weir_clock_skew_ms{job="bad", instance="a"}', values: -5000x40 }
+      - { series: 'weir_clock_skew_ms{job="healthy", instance="a"}', values: 1500x40 }
+      - { series: 'weir_clock_skew_ms{job="brief", instance="a"}', values: 0x28 5000 5000 5000 }
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate, severity) (ALERTS{alertname="WeirClockSkew", alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - { labels: '{job="bad", instance="a"}', value: 1 }
+
+  - name: WeirTimeNotAgreed
+    interval: 1m
+    input_series:
+      - { series: 'weir_clock_agreed{job="bad", instance="a"}', values: 0x40 }
+      - { series: 'weir_clock_agreed{job="healthy", instance="a"}', values: 1x40 }
+      - { series: 'weir_clock_agreed{job="brief", instance="a"}', values: 1x28 0 0 0 }
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate, severity) (ALERTS{alertname="WeirTimeNotAgreed", alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - { labels: '{job="bad", instance="a"}', value: 1 }
+
   - name: WeirCertificateExpiring
     interval: 1m
     input_series:

@@ -97,6 +97,26 @@ groups:
           next_step: Look for stalled connections in the broker's log, or raise `memory.budget.bytes`.
           runbook: docs/reference/limits.md#memory
 
+      - alert: WeirClockSkew
+        expr: abs(weir_clock_skew_ms) > 2000
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: A machine's clock differs from the cluster's time.
+          description: The clock of {{ $labels.instance }} is off by {{ $value | humanize }} ms.
+          next_step: Check the time synchronization (NTP) of that machine.
+          runbook: docs/monitoring.md#clocks
+
+      - alert: WeirTimeNotAgreed
+        expr: weir_clock_agreed == 0
+        for: 10m
+        labels: { severity: critical }
+        annotations:
+          summary: A node has no agreed time, so nothing expires there and queues wait.
+          description: '{{ $labels.instance }} has not learned a time that most machines agree on.'
+          next_step: Run `weir cluster health`, which names the nodes that are down and the clocks that differ.
+          runbook: docs/monitoring.md#clocks
+
       - alert: WeirCertificateExpiring
         expr: weir_tls_certificate_days_left < 14 and on (job, instance) weir_node_info{tls_mode!="off"}
         for: 10m

@@ -22,9 +22,18 @@ export interface Clock {
   monotonicMs(): number
   /**
    * Returns whole milliseconds since the Unix epoch. The value may jump in either direction, so use it only for
-   * timestamps.
+   * timestamps. On a node, it is the cluster's time (see src/lib/time/cluster-clock.ts).
    */
   wallMs(): number
+  /**
+   * Returns `wallMs()`, or undefined while that may be one machine's wrong time, as after a node's start. Whatever
+   * deletes, expires or starts something at a stored time must wait for this value.
+   */
+  agreedMs(): number | undefined
+  /** Returns the time on this machine's own clock, which may be years off. */
+  machineMs(): number
+  /** The same for all processes that read one machine's clock. */
+  readonly machineId?: number
 }
 
 export interface Timer {

@@ -35,6 +35,12 @@ export class FakeTime implements Clock, Timers {
   wallMs(): number {
     return 1_700_000_000_000 + Math.floor(this.#nowMs)
   }
+  agreedMs(): number | undefined {
+    return this.wallMs()
+  }
+  machineMs(): number {
+    return this.wallMs()
+  }
 
   after(delayMs: number, fire: () => void): Timer {
     if (!(delayMs >= 0)) throw new Error(`timer delay must be >= 0, got ${delayMs}`)
@@ -136,4 +142,9 @@ export class FakeTime implements Clock, Timers {
     }
     return next
   }
+}
+
+/** Returns a clock whose time is always agreed. */
+export function clockOf({ monotonicMs, wallMs }: Pick<Clock, 'monotonicMs' | 'wallMs'>): Clock {
+  return { monotonicMs, wallMs, agreedMs: wallMs, machineMs: wallMs }
 }

@@ -58,7 +58,7 @@ export class IdleTime {
     const { clock } = this.#context
     const { offsetsRetentionMs } = this.#settings
     return (
-      clock.wallMs() - this.#sinceMs(topicId) >= offsetsRetentionMs &&
+      (clock.agreedMs() ?? 0) - this.#sinceMs(topicId) >= offsetsRetentionMs &&
       clock.monotonicMs() - this.#loadedMs >= Math.min(offsetsRetentionMs, LOAD_GRACE_MS) &&
       !this.isOutdated
     )

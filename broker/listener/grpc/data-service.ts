@@ -437,6 +437,6 @@ async function serveMetadata(
     maxDelayMs: (topic) => topicMaxDelayMs(deps, image, principal, topic)
   })
   if (request.describeConnection !== true) return metadata
-  const timeMs = Math.round(deps.clock.wallMs())
+  const timeMs = Math.round(deps.clock.machineMs())
   return { ...metadata, connection: { brokerId: deps.brokerId, timeMs, principal: principalText(principal) } }
 }

@@ -150,7 +150,7 @@ export class LogCleanup {
 
   #logWith({ checkedEnd, tier }: PlanFacts): PlannedLog {
     const { deps, highWatermark, localStartOffset, logStartOffset, segments } = this.#core
-    const nowMs = deps.clock.wallMs()
+    const nowMs = deps.clock.agreedMs() ?? 0
     return { segments: segments.all, logStartOffset, localStartOffset, highWatermark, nowMs, checkedEnd, tier }
   }
 

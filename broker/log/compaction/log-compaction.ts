@@ -191,7 +191,9 @@ export class LogCompaction {
 
   /** The part of `range` before `maxEnd` that no hold covers. */
   releasedRange(maxEnd = Infinity): CleanableRange | undefined {
-    return this.#rangeBefore(Math.min(maxEnd, this.#log.cleanup().plan.compactionEnd))
+    // A pass purges tombstones, and stores when the others expire.
+    const releasedEnd = this.#deps.clock.agreedMs() === undefined ? 0 : this.#log.cleanup().plan.compactionEnd
+    return this.#rangeBefore(Math.min(maxEnd, releasedEnd))
   }
 
   #rangeBefore(maxEnd: number): CleanableRange | undefined {

@@ -167,7 +167,7 @@ export class Quarantine {
       const { clock, metrics, quarantineLimits } = this.#deps
       await this.#scan()
       const { retentionMs } = quarantineLimits
-      const oldestMs = clock.wallMs() - retentionMs
+      const oldestMs = (clock.agreedMs() ?? 0) - retentionMs
       const order = ({ createdMs, kind }: Entry) => (createdMs <= oldestMs ? -1 : rank(kind))
       let totalBytes = 0
       for (const { bytes } of this.#entries.values()) totalBytes += bytes

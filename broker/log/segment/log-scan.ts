@@ -213,6 +213,8 @@ export class LogScan {
         beforeTruncation: (tail) => this.#keepTail(segment, tail)
       })
       if (reason !== undefined) this.#truncation = { truncatedBytes, reason }
+      // The mtime of unflushed writes is from this machine's clock.
+      if (segment.largestTimestamp < 0) segment.forgetWriteTime()
     }
     // A file from before a compaction is consistent, but would bring back deleted keys and aborted records.
     // A smaller one may only be truncated, and compacting it again is safe for as long as no tombstone has been purged.
@@ -221,7 +223,7 @@ export class LogScan {
       if (segment.baseOffset < unsafeEnd) segment.markOutdated(known)
     }
     // The unreadable records may be as new as this, so retention must not delete them any earlier.
-    if (segment.hasUnknownTimestamps) segment.recordWriteTime(this.#deps.clock.wallMs())
+    if (segment.hasUnknownTimestamps) segment.forgetWriteTime()
   }
 
   async #keepTail(segment: Segment, tail: InvalidTail): Promise<void> {

@@ -129,6 +129,7 @@ export class Segment {
    */
   #firstWriteMs = -1
   #lastWriteMs = -1
+  #isWriteTimeUnknown = false
   /** See `markOutdated`. */
   #expected: SealedSegment | undefined
   /** Set before compaction or a repair replaces the segment. */
@@ -388,9 +389,14 @@ export class Segment {
     this.#lastWriteMs = nowMs
   }
 
+  /** Makes `loadWriteTime` take the present time. Recovery cannot, because the time is not agreed yet. */
+  forgetWriteTime(): void {
+    this.#isWriteTimeUnknown = true
+  }
+
   /** True if the segment has records but `newestMs` is still unknown. Call `loadWriteTime` to determine it. */
   get needsWriteTime(): boolean {
-    return this.newestMs < 0 && this.sizeBytes > 0
+    return (this.newestMs < 0 || this.#isWriteTimeUnknown) && this.sizeBytes > 0
   }
 
   async lastWriteMs(nowMs: number): Promise<number> {
@@ -401,7 +407,8 @@ export class Segment {
   /** Loads the last write time from the file's mtime. Uses `nowMs` if the disk does not track modification times. */
   async loadWriteTime(nowMs: number): Promise<void> {
     const modifiedMs = (await this.#options.files.disk.modifiedMs?.(this.#content.file.path)) ?? nowMs
-    this.#lastWriteMs = Math.max(this.#lastWriteMs, Math.min(modifiedMs, nowMs))
+    this.#lastWriteMs = Math.max(this.#lastWriteMs, this.#isWriteTimeUnknown ? nowMs : Math.min(modifiedMs, nowMs))
+    this.#isWriteTimeUnknown = false
   }
 
   /**
@@ -666,7 +673,14 @@ export class Segment {
 
   #sync(): Promise<void> {
     const { file, gaps } = this.#content
-    return gaps.isDirty ? gaps.sync().then(() => file.sync()) : file.sync()
+    const synced = gaps.isDirty ? gaps.sync().then(() => file.sync()) : file.sync()
+    return this.largestTimestamp < 0 && this.#lastWriteMs >= 0 ? synced.then(() => this.#storeWriteTime()) : synced
+  }
+
+  /** Records without timestamps expire by the file's mtime, which the system has taken from this machine's clock. */
+  async #storeWriteTime(): Promise<void> {
+    // The file may have been renamed for deletion since.
+    await this.#options.files.disk.setModifiedMs?.(this.#content.file.path, this.#lastWriteMs).catch(noop)
   }
 
   async syncIndexes(): Promise<void> {

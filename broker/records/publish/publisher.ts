@@ -97,7 +97,7 @@ export class Publisher {
         placement: token ?? current,
         token,
         partition,
-        limits: batchLimits({ config, needsKeys }, deps.clock.wallMs()),
+        limits: batchLimits({ config, needsKeys }, deps.clock),
         segmentBytes: config['segment.bytes']
       })
       if (token === undefined) return { positions: outcome.positions, producerToken: NO_TOKEN }

@@ -68,7 +68,7 @@ export class BackupSweeper {
     const image = await currentImage()
     const sequenceMax = Math.min(newest.sequence, pinnedSequence(image))
     const { nextFloorSequence } = upkeepOf(currentBackup(image))
-    const horizonMs = clock.wallMs() - config['remote.backup.retention.ms']
+    const horizonMs = (clock.agreedMs() ?? 0) - config['remote.backup.retention.ms']
     const retained = listed.filter(({ sequence }) => sequence >= old.sequence && sequence <= sequenceMax)
     const firstYoung = retained.findIndex(({ sequence, timeMs }) => timeMs > horizonMs && sequence > nextFloorSequence)
     const found = retained.at(firstYoung < 0 ? -1 : Math.max(firstYoung - 1, 0)) ?? old

@@ -194,7 +194,7 @@ function validate(append: Append): StageResult {
   const { batch, deps, partition, pending } = append
   const limits = (append.limits = batchLimits(
     partition,
-    deps.clock.wallMs(),
+    deps.clock,
     maxMessageBytesOf(append),
     supports(deps.image(), 'wideTimestamps')
   ))
@@ -228,14 +228,16 @@ function maxMessageBytesOf({ partition, request }: Append): number {
 
 export function batchLimits(
   { config, needsKeys }: Pick<Partition, 'config' | 'needsKeys'>,
-  nowMs: number,
+  clock: Clock,
   maxMessageBytes = config['max.message.bytes'],
   allowsWideTimestamps = false
 ): BatchLimits {
+  const nowMs = clock.wallMs()
   return {
     maxMessageBytes,
     maxDecompressedRecordBytes: config['max.decompressed.message.bytes'],
     nowMs,
+    latestNowMs: Math.max(nowMs, clock.machineMs()),
     timestampBeforeMaxMs: config['message.timestamp.before.max.ms'],
     timestampAfterMaxMs: config['message.timestamp.after.max.ms'],
     timestampType: config['message.timestamp.type'],

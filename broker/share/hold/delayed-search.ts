@@ -90,7 +90,7 @@ export class DelayedSearch {
   }
 
   #isAbandoned(dueMs: number): boolean {
-    return this.#deps.clock.wallMs() - dueMs >= ABANDONED_AFTER_MS
+    return (this.#deps.clock.agreedMs() ?? 0) - dueMs >= ABANDONED_AFTER_MS
   }
 
   async #step(): Promise<void> {

@@ -59,7 +59,7 @@ export class Abandonment {
   /** Gives up the records that only abandoned queues keep. Call this only while a replica is low on space. */
   async release(): Promise<void> {
     const { index: partition, leader, log, topic, topicId } = this.#partition
-    const oldEnd = await this.#age.arrivedEnd(this.#deps.clock.wallMs(), this.#deps.abandonedAfterMs())
+    const oldEnd = await this.#age.arrivedEnd(this.#deps.clock.agreedMs() ?? 0, this.#deps.abandonedAfterMs())
     if (!log.isOpen) return
     for (const { kind, localBytes, name } of log.cleanup.plan.holds) {
       if (kind !== 'queue' || localBytes === 0 || !this.#idle.has(name) || this.#lostEnds.has(name)) continue
@@ -93,7 +93,7 @@ export class Abandonment {
     if (reader === undefined) return true
     // Loading a queue without a position would give it one.
     if (!reader.partitions.includes(partition))
-      return this.#age.hasDueRecord(this.#deps.clock.wallMs() - limitMs, oldEnd)
+      return this.#age.hasDueRecord((this.#deps.clock.agreedMs() ?? 0) - limitMs, oldEnd)
     const ageMs = await this.#deps.shares
       .openView(group, { topicId, partition })
       .then((view) => measureReadyMs(view, oldEnd))

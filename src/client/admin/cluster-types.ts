@@ -69,6 +69,8 @@ export interface ClusterHealth {
   readonly cleanupPaused?: boolean | undefined
   /** The number of topics that their mirror has stopped copying, if there are any. */
   readonly stoppedMirrorTopics?: number | undefined
+  /** Absent if the machines have agreed on the time, and every node's clock is within 2 s of it. */
+  readonly clocks?: ClockHealth | null | undefined
   /** Describes the settings that delete data and on which the brokers disagree, if there are any. */
   readonly retentionMismatches?: { readonly messages: readonly string[] } | null | undefined
   readonly topics: number
@@ -95,6 +97,14 @@ export interface ClusterHealth {
   readonly jobLosses?: JobLossList | null | undefined
   /** The log conflicts, if any. Only the first 5 that the caller may describe are listed. */
   readonly logConflicts?: LogConflictList | null | undefined
+}
+
+/** How well the clocks of the cluster's machines agree. */
+export interface ClockHealth {
+  /** False if too few machines have reported matching clocks. Until they do, nothing expires and queues wait. */
+  readonly agreed: boolean
+  /** `kind` is `broker` or `controller`. `skewMs` is negative for a clock that is behind the cluster's time. */
+  readonly skewed: readonly { readonly kind: string; readonly id: number; readonly skewMs: number }[]
 }
 
 /** Options for `backupQuorum`. */

@@ -52,6 +52,7 @@ export function conditionsOf(observation: ClusterObservation): Condition[] {
     ...disconnectedPairs(probes),
     ...holdProblems(probes),
     ...partitionProblems(cluster),
+    ...(cluster.health.clocks?.agreed === false ? [condition('time-not-agreed')] : []),
     ...warningsOf(metadata),
     ...noticesOf(observation)
   ]
@@ -190,6 +191,7 @@ function warningsOf({ cluster, offsetsReplicas }: Metadata): Condition[] {
 
 function noticesOf({ metadata, probes }: ClusterObservation): Condition[] {
   const {
+    clocks,
     colocated = 0,
     jobLosses,
     retentionMismatches,
@@ -206,6 +208,7 @@ function noticesOf({ metadata, probes }: ClusterObservation): Condition[] {
     if (node?.strayReplicas !== undefined) notices.push(condition('stray-replicas', id, node.strayReplicas))
     for (const table of node?.fullTables ?? []) notices.push(condition('table-full', id, table))
   }
+  for (const node of clocks?.skewed ?? []) notices.push(condition('clock-wrong', node))
   if (colocated > 0) notices.push(condition('colocated-replicas', colocated))
   if (singleHostIsr > 0) notices.push(condition('single-host-isr', singleHostIsr))
   for (const message of retentionMismatches?.messages ?? []) notices.push(condition('retention-mismatch', message))

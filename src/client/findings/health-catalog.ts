@@ -3,7 +3,7 @@
 import { conflictText, jobLossText, lossText } from '../../lib/base/loss-text.ts'
 import { CLIENT_TABLES, type FullTable, type TableName } from '../../lib/base/memory/table-budget.ts'
 import { decodeMismatch } from '../../lib/base/mismatch-message.ts'
-import { bytesText, countText } from '../../lib/base/quantities.ts'
+import { bytesText, countText, durationText } from '../../lib/base/quantities.ts'
 import { command } from '../../lib/base/shell-word.ts'
 import type { TopicPartition } from '../../lib/base/topic-partition.ts'
 import { DEAD_JOBS_NAMES, OFFSETS_TOPIC, SCHEMAS_TOPIC } from '../../lib/metadata/topic-name.ts'
@@ -143,6 +143,17 @@ export const HEALTH_FINDINGS = {
     describe: (id: number) => ({
       text: `broker ${id} is taking too long to apply a metadata change`,
       remedy: 'check its disk'
+    })
+  },
+  'time-not-agreed': {
+    category: 'problem',
+    severity: 'error',
+    meaning:
+      'Too few machines have reported matching [clocks](monitoring.md#clocks), so nothing expires and queues wait',
+    alerts: ['WeirTimeNotAgreed'],
+    describe: () => ({
+      text: 'the machines have not agreed on the time, so nothing expires and queues wait',
+      remedy: 'start the nodes that are down, or correct the clock that is wrong'
     })
   },
   'disk-hung': {
@@ -404,6 +415,16 @@ export const HEALTH_FINDINGS = {
     describe: (loss: Parameters<typeof jobLossText>[0] | Total) => ({
       text: 'total' in loss ? `the unacknowledged losses of jobs total ${loss.total}` : jobLossText(loss),
       remedy: 'see `weir loss list`'
+    })
+  },
+  'clock-wrong': {
+    category: 'notice',
+    severity: 'warning',
+    meaning: "A node's [clock](monitoring.md#clocks) is more than 2 s from the cluster's time",
+    alerts: ['WeirClockSkew'],
+    describe: ({ id, kind, skewMs }: { readonly kind: string; readonly id: number; readonly skewMs: number }) => ({
+      text: `the clock of ${kind} ${id} is ${durationText(Math.abs(skewMs))} ${skewMs > 0 ? 'ahead of' : 'behind'} the cluster's time`,
+      remedy: 'check the time synchronization (NTP) of its machine'
     })
   },
   // A full table is not a problem, because the clients that it already knows keep working.

@@ -10,6 +10,7 @@ import { startEndpoint, type ConsoleHandler, type Endpoint, type Health } from '
 import { internalErrorReporter } from '../observe/internal-errors.ts'
 import { createMetrics } from '../observe/metrics.ts'
 import { reportLostLines, writeError } from '../os/error-output.ts'
+import { readMachineId } from '../os/machine-id.ts'
 import { nodeDisk } from '../os/node-disk.ts'
 import { openObjectStore } from '../os/object-store/threaded-store.ts'
 import { openSchemaParser } from '../schema/parser/parser-process.ts'
@@ -72,7 +73,7 @@ export async function runNode<T extends KeyTable>(program: NodeProgram<T>, confi
       logger.error('dropped log lines that could not be written to stderr', { lines })
     }
   })
-  const clock = systemClock()
+  const clock = { ...systemClock(), machineId: await readMachineId() }
   const timers = systemTimers()
   const onInternalError = internalErrorReporter({ clock, logger, metrics }, readEnv())
   let node: RunningNode | undefined

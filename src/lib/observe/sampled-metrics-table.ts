@@ -15,7 +15,9 @@ export const NODE_METRICS: readonly MetricRow[] = [
     'tls_mode',
     'version'
   ]),
-  gauge('weir_node_ready', 'Whether the readiness probe passes (1) or not (0).')
+  gauge('weir_node_ready', 'Whether the readiness probe passes (1) or not (0).'),
+  gauge('weir_clock_agreed', "Whether the node has the cluster's agreed time (1), without which nothing expires."),
+  gauge('weir_clock_skew_ms', "How far the machine's clock is ahead of the cluster's time. Negative if it is behind.")
 ]
 
 export const ACTIVE_CONTROLLER_METRICS: readonly MetricRow[] = [

@@ -27,7 +27,8 @@ function soon(run: () => void): void {
 }
 
 export function systemClock(): Clock {
-  return { monotonicMs: () => performance.now(), wallMs: () => Date.now() }
+  const now = () => Date.now()
+  return { monotonicMs: () => performance.now(), wallMs: now, agreedMs: now, machineMs: now }
 }
 
 /** Returns timers that keep the process alive until they fire or are canceled. */

@@ -2,6 +2,7 @@
 
 import type { JWTVerifyGetKey } from 'jose'
 
+import type { Clock } from '../ports.ts'
 import { SigningKeys, type KeySource, type SigningKeyPorts } from './signing-keys.ts'
 
 export interface TokenRules extends KeySource {
@@ -31,17 +32,25 @@ const ALGORITHMS = ['RS256', 'RS384', 'RS512', 'PS256', 'PS384', 'PS512', 'ES256
 const KEYS_UNAVAILABLE = { unavailable: 'cannot load the keys from sasl.oauthbearer.jwks.endpoint.url' }
 const UNKNOWN_KEY = { rejected: 'the signing key is not in the key set of the identity provider' }
 
-export function tokenCheck(rules: TokenRules, ports: SigningKeyPorts): (token: string) => Promise<CheckedToken> {
+export function tokenCheck(
+  rules: TokenRules,
+  ports: SigningKeyPorts & { readonly clock: Pick<Clock, 'wallMs'> }
+): (token: string) => Promise<CheckedToken> {
   const keys = new SigningKeys(rules, ports)
   return async (token) => {
-    const first = await verify(token, await keys.current(), rules)
+    const first = await verify(token, await keys.current(), rules, ports.clock.wallMs())
     if (first !== UNKNOWN_KEY) return first
-    const second = await verify(token, await keys.reloaded(), rules)
+    const second = await verify(token, await keys.reloaded(), rules, ports.clock.wallMs())
     return second === UNKNOWN_KEY && keys.isStale ? KEYS_UNAVAILABLE : second
   }
 }
 
-async function verify(token: string, keys: JWTVerifyGetKey | undefined, rules: TokenRules): Promise<CheckedToken> {
+async function verify(
+  token: string,
+  keys: JWTVerifyGetKey | undefined,
+  rules: TokenRules,
+  nowMs: number
+): Promise<CheckedToken> {
   if (keys === undefined) return KEYS_UNAVAILABLE
   const { errors, jwtVerify } = await import('jose')
   try {
@@ -49,6 +58,7 @@ async function verify(token: string, keys: JWTVerifyGetKey | undefined, rules: T
       ...(rules.issuer !== '' && { issuer: rules.issuer }),
       ...(rules.audiences.length > 0 && { audience: [...rules.audiences] }),
       algorithms: ALGORITHMS,
+      currentDate: new Date(nowMs),
       clockTolerance: rules.skewSeconds,
       requiredClaims: ['exp', rules.nameClaim]
     })
@@ -56,7 +66,7 @@ async function verify(token: string, keys: JWTVerifyGetKey | undefined, rules: T
     if (typeof user !== 'string' || user === '')
       return { rejected: `the ${rules.nameClaim} claim must be a non-empty string` }
     // A token that is valid only because of the allowed skew would otherwise yield a session that has already expired.
-    const expires = payload.exp! + (payload.exp! * 1000 <= Date.now() ? rules.skewSeconds : 0)
+    const expires = payload.exp! + (payload.exp! * 1000 <= nowMs ? rules.skewSeconds : 0)
     // Cap the expiry time. The `exp` claim may be any number, but the remaining session time must fit in an int64.
     return { user, expiresMs: Math.min(Math.floor(expires * 1000), Number.MAX_SAFE_INTEGER) }
   } catch (error) {

@@ -32,6 +32,8 @@ export interface BatchLimits {
   /** How far a timestamp may be before or after `nowMs`. These limits apply only to CreateTime topics. */
   readonly timestampBeforeMaxMs: number
   readonly timestampAfterMaxMs: number
+  /** Replaces `nowMs` for `timestampAfterMaxMs`. After a laptop has slept, its clock is briefly ahead of the cluster's. */
+  readonly latestNowMs?: number
   readonly timestampType: batch.TimestampType
   /** True if every replica can read a timestamp or delta outside ±(2^53−1). */
   readonly allowsWideTimestamps?: boolean
@@ -218,7 +220,7 @@ function walkRecords(
   const [minMs, maxMs] =
     limits.timestampType === 'LogAppendTime'
       ? [-Infinity, Infinity]
-      : [limits.nowMs - limits.timestampBeforeMaxMs, limits.nowMs + limits.timestampAfterMaxMs]
+      : [limits.nowMs - limits.timestampBeforeMaxMs, (limits.latestNowMs ?? limits.nowMs) + limits.timestampAfterMaxMs]
   let earliest = Infinity
   let latest: ExactTime = -Infinity
   for (let index = 0; index < count; index++) {
@@ -312,7 +314,7 @@ function checkTimestamps(
   }
   // The leader overwrites all timestamps with its own clock, so their range does not matter.
   if (limits.timestampType === 'LogAppendTime') return undefined
-  const { nowMs, timestampBeforeMaxMs, timestampAfterMaxMs } = limits
+  const { nowMs, latestNowMs = nowMs, timestampBeforeMaxMs, timestampAfterMaxMs } = limits
   if (nowMs - earliest > timestampBeforeMaxMs) {
     return fault(
       'INVALID_TIMESTAMP',
@@ -321,10 +323,10 @@ function checkTimestamps(
       "check the producer's clock"
     )
   }
-  if (latest - nowMs > timestampAfterMaxMs) {
+  if (latest - latestNowMs > timestampAfterMaxMs) {
     return fault(
       'INVALID_TIMESTAMP',
-      `timestamp ${exactLatest} is ${addTimes(exactLatest, -nowMs)} ms in the future, ` +
+      `timestamp ${exactLatest} is ${addTimes(exactLatest, -latestNowMs)} ms in the future, ` +
         `which exceeds message.timestamp.after.max.ms=${timestampAfterMaxMs}`,
       "check the producer's clock"
     )

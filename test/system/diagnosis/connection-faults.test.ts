@@ -132,7 +132,7 @@ describe('doctor names the cause of a fault in addresses or settings', () => {
 
   it("the client's clock is ten minutes behind", async () => {
     const real = systemClock()
-    const clock = { monotonicMs: () => real.monotonicMs(), wallMs: () => real.wallMs() - 600_000 }
+    const clock = { ...real, wallMs: () => real.wallMs() - 600_000 }
     const skewed = { clock, timers: systemTimers(), random: systemRandom(), network: grpcNetwork() }
     const { message } = finding(await examined(['clock-skew'], { ports: skewed }), 'clock-skew')
     expect(message).to.contain('The clock of this client is 10 min behind the clocks of all brokers')

@@ -336,5 +336,28 @@ export const SWARM_MUTANTS: readonly Mutant[] = [
         replace: 'within(offset, range.nextOffset).length < 0'
       }
     ]
+  },
+  {
+    id: 810,
+    title: "retention reads the machine's clock",
+    breaks: 'P15',
+    tool: 'swarm',
+    budget: 200,
+    edits: [
+      {
+        file: 'broker/log/cleanup/log-cleanup.ts',
+        find: 'deps.clock.agreedMs() ?? 0',
+        replace: 'deps.clock.machineMs()'
+      },
+      { file: 'broker/log/log-maintenance.ts', find: 'clock.agreedMs() ?? 0', replace: 'clock.machineMs()' }
+    ]
+  },
+  {
+    id: 811,
+    title: 'the latest clock sets the time',
+    breaks: 'C1',
+    tool: 'swarm',
+    budget: 200,
+    edits: [{ file: 'controller/time/decide-time.ts', find: '> machines / 2 + EPSILON', replace: '> EPSILON' }]
   }
 ]

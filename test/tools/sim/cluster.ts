@@ -1,6 +1,7 @@
 // A complete cluster that runs on virtual time. It uses the real controller, broker and SDK code with a simulated
 // clock, disk and network.
 
+import { getOrCreate } from '../../../src/lib/base/maps.ts'
 import { votersIn } from '../../../controller/quorum/quorum-members.ts'
 import type { Membership } from '../../../controller/raft/types.ts'
 import { connect } from '../../../src/client/index.ts'
@@ -17,7 +18,7 @@ import {
 import { topicByName, type MetadataImage } from '../../../src/lib/metadata/image.ts'
 import type { ObservedCluster } from './checkers/observed-cluster.ts'
 import { SimNetwork } from './sim-network.ts'
-import { SimNode } from './sim-node.ts'
+import { SimNode, type NodeMachine } from './sim-node.ts'
 import { SimClock, timePorts } from './sim-ports.ts'
 import { ProcessLifetime } from './process-lifetime.ts'
 import { type World } from './world.ts'
@@ -55,6 +56,7 @@ export class SimCluster {
   #clients = 0
   #newest: MetadataImage | undefined
   #membership: Membership
+  readonly #machineIds = new Map<string, number>()
 
   constructor(world: World, options: SimClusterOptions = {}) {
     this.world = world
@@ -115,7 +117,7 @@ export class SimCluster {
     const name = `${this.prefix}c${id}`
     const flags = { ...this.#flags(name, id), 'quorum.join': String(join), ...this.#options.controllerConfig }
     const config = loadConfig(CONTROLLER_KEYS, 'controller', { flags })
-    const node = new SimNode(this.world, this.network, name, { kind: 'controller', config })
+    const node = new SimNode(this.world, this.network, name, { kind: 'controller', config }, this.machineOf(`h${id}`))
     node.onExit = () => this.#recordCommits()
     this.#allControllers.push(node)
     this.#register(node)
@@ -126,7 +128,7 @@ export class SimCluster {
   addClone({ config, name: original }: SimNode): SimNode {
     const name = `${original}.${this.#clones.size + 1}`
     const own = { ...(config as BrokerConfig), listen: `${name}:9000`, 'kafka.listen': `${name}:9092` }
-    const clone = new SimNode(this.world, this.network, name, { kind: 'broker', config: own })
+    const clone = new SimNode(this.world, this.network, name, { kind: 'broker', config: own }, this.machineOf(name))
     this.#clones.add(clone)
     this.#register(clone)
     return clone
@@ -143,9 +145,20 @@ export class SimCluster {
       ...brokerConfig
     }
     const config = loadConfig(BROKER_KEYS, 'broker', { flags })
-    const node = new SimNode(this.world, this.network, name, { kind: 'broker', config })
+    const node = new SimNode(
+      this.world,
+      this.network,
+      name,
+      { kind: 'broker', config },
+      this.machineOf(this.hostOf(id) ?? name)
+    )
     this.#register(node)
     return node
+  }
+
+  machineOf(host: string): NodeMachine {
+    const id = getOrCreate(this.#machineIds, host, () => this.#machineIds.size + 1)
+    return { id, clusterClocks: () => Array.from(this.machines.values(), ({ clock }) => clock) }
   }
 
   #flags(name: string, id: number): Record<string, string> {

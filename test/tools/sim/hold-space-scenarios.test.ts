@@ -186,7 +186,7 @@ describe('an abandoned queue', () => {
       const topic = await withBacklog(scenario, { delayMs: 1_000, hasQueue: false })
       await topic.fillDisks()
       expect(await topic.write()).to.include('delayed jobs that no queue has read')
-      for (const { clock } of scenario.cluster.brokers) clock.jumpWall(31 * 86_400_000)
+      for (const { clock } of scenario.cluster.nodes) clock.jumpWall(31 * 86_400_000)
       await scenario.world.sleep(5_000)
       expect(await topic.losses()).to.deep.equal([` abandoned 0-${BACKLOG}`])
       expect(topic.starts()).to.deep.equal([BACKLOG, BACKLOG, BACKLOG])

@@ -75,7 +75,7 @@ export async function loseCoordinator({ cluster, weir, world }: JobScenario, spa
 }
 
 export function jumpClocks({ cluster }: JobScenario, ms: number): void {
-  for (const { clock } of cluster.brokers) clock.jumpWall(ms)
+  for (const { clock } of cluster.nodes) clock.jumpWall(ms)
 }
 
 /** Starts a worker, and resolves with the values of the jobs that start from now on. */

@@ -54,7 +54,7 @@ async function startFixture(world: World, replicas: readonly number[], options: 
     /** Copies broker 1 to another machine. A supervisor restarts either of them whenever it is rejected. */
     copyBroker: async () => {
       const config = { ...(b1.config as BrokerConfig), listen: 'copy:9000', 'kafka.listen': 'copy:9092' }
-      const copy = new SimNode(world, cluster.network, 'copy', { kind: 'broker', config })
+      const copy = new SimNode(world, cluster.network, 'copy', { kind: 'broker', config }, cluster.machineOf('copy'))
       await copy.runCommand(({ disk }) => disk.makeDir(copy.dir))
       damageFiles(copy.disk, copy.dir, { fault: 'rollBackDisk', snapshot: snapshotOf(b1), random: world.random })
       for (const node of [b1, copy]) node.restartsAfter = (reason) => DUPLICATE.test(reason)

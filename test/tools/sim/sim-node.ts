@@ -17,6 +17,7 @@ import type { SimNetwork } from './sim-network.ts'
 import { noMetrics, SimClock, timePorts, traceLogger } from './sim-ports.ts'
 import { simRecompression } from './sim-recompression.ts'
 import { simSchemaParser } from './sim-schema-parser.ts'
+import { ObservedTime } from './checkers/cluster-time.ts'
 import { SimDisk } from './sim-disk.ts'
 import { tcpPort } from './sim-tcp.ts'
 import { SimStores } from './sim-kv.ts'
@@ -57,6 +58,12 @@ export type NodeProgram =
   | { readonly kind: 'broker'; readonly config: BrokerConfig }
   | { readonly kind: 'controller'; readonly config: ControllerConfig }
 
+export interface NodeMachine {
+  /** The same for the nodes on one host. */
+  readonly id: number
+  readonly clusterClocks: () => readonly SimClock[]
+}
+
 export class SimNode {
   /** The node name, such as `c1` or `b2`. It is also the host name. */
   readonly name: string
@@ -71,6 +78,7 @@ export class SimNode {
   readonly files: BufferedDisk
   readonly stores: SimStores
   readonly clock: SimClock
+  readonly time: ObservedTime
   readonly #world: World
   readonly #network: SimNetwork
   #program: NodeProgram
@@ -112,7 +120,7 @@ export class SimNode {
   #healCountAtStart = 0
   #stopping = false
 
-  constructor(world: World, network: SimNetwork, name: string, program: NodeProgram) {
+  constructor(world: World, network: SimNetwork, name: string, program: NodeProgram, machine: NodeMachine) {
     const { config } = program
     this.#world = world
     this.#network = network
@@ -126,7 +134,8 @@ export class SimNode {
     this.disk = new SimDisk(world, name)
     this.files = new BufferedDisk(this.disk, (path) => this.broker?.logs.writeBehind.peek(path))
     this.stores = new SimStores(world, name)
-    this.clock = new SimClock(world, world.random.fork(`clock ${name}`))
+    this.clock = new SimClock(world, world.random.fork(`clock ${name}`), machine.id)
+    this.time = new ObservedTime(world, name, machine.clusterClocks)
     network.assignAddress(this.address, name)
     network.assignAddress(this.kafkaAddress, name)
   }
@@ -341,13 +350,17 @@ export class SimNode {
       return startBroker(program.config, ports, {
         recompress: simRecompression(world, lifetime),
         observe: (internals) => {
-          if (lifetime.alive) this.broker = internals
+          if (!lifetime.alive) return
+          this.broker = internals
+          this.time.watch(internals.clock)
         }
       })
     }
     return startController(program.config, ports, {
       observe: (internals) => {
-        if (lifetime.alive) this.controller = internals
+        if (!lifetime.alive) return
+        this.controller = internals
+        this.time.watch(internals.clock)
       }
     })
   }

@@ -17,12 +17,18 @@ export class SimClock {
   readonly #offsetMs: number
   #wallOffsetMs: number
   #wallBeforeJumpsMs = 0
+  #lowestOffsetMs: number
+  readonly machineId: number
+  /** The fault of a wrong clock. Processes read `wallMs` plus this, and the checkers read `wallMs`. */
+  errorMs = 0
 
-  constructor(world: World, random: Random) {
+  constructor(world: World, random: Random, machineId = 0) {
+    this.machineId = machineId
     this.#world = world
     this.#rate = 1 + (unit(random) - 0.5) * 0.01
     this.#offsetMs = 1_000 + unit(random) * 1e6
     this.#wallOffsetMs = (unit(random) - 0.5) * 2_000
+    this.#lowestOffsetMs = this.#wallOffsetMs
   }
 
   /** Converts a duration on this drifting clock to a duration in simulation time. */
@@ -39,9 +45,15 @@ export class SimClock {
     return Math.max(this.#wallBeforeJumpsMs, this.wallMs)
   }
 
+  /** What the wall clock would show without its jumps forward from its lowest point. */
+  get lowestWallMs(): number {
+    return this.wallMs - this.#wallOffsetMs + this.#lowestOffsetMs
+  }
+
   jumpWall(ms: number): void {
     this.#wallBeforeJumpsMs = this.highestWallMs
     this.#wallOffsetMs += ms
+    this.#lowestOffsetMs = Math.min(this.#lowestOffsetMs, this.#wallOffsetMs)
   }
 
   /**
@@ -49,9 +61,13 @@ export class SimClock {
    * recently fired timer.
    */
   port(floor: { ms: number }): Clock {
+    const read = () => this.wallMs + this.errorMs
     return {
+      machineId: this.machineId,
       monotonicMs: () => Math.max(floor.ms, this.localMs),
-      wallMs: () => this.wallMs
+      wallMs: read,
+      agreedMs: read,
+      machineMs: read
     }
   }
 

@@ -146,7 +146,7 @@ describe('a slow environment', () => {
           listen: `${name}:9000`,
           'kafka.listen': `${name}:9092`
         }
-        const node = new SimNode(world, cluster.network, name, { kind: 'broker', config })
+        const node = new SimNode(world, cluster.network, name, { kind: 'broker', config }, cluster.machineOf(name))
         node.excusesFailure = () => true
         node.start()
         return node

@@ -32,6 +32,7 @@ import type { BrokerShare as _weir_v1_BrokerShare, BrokerShare__Output as _weir_
 import type { CheckStopRequest as _weir_v1_CheckStopRequest, CheckStopRequest__Output as _weir_v1_CheckStopRequest__Output } from './weir/v1/CheckStopRequest.ts';
 import type { CheckStopResponse as _weir_v1_CheckStopResponse, CheckStopResponse__Output as _weir_v1_CheckStopResponse__Output } from './weir/v1/CheckStopResponse.ts';
 import type { CleanupHold as _weir_v1_CleanupHold, CleanupHold__Output as _weir_v1_CleanupHold__Output } from './weir/v1/CleanupHold.ts';
+import type { ClockHealth as _weir_v1_ClockHealth, ClockHealth__Output as _weir_v1_ClockHealth__Output } from './weir/v1/ClockHealth.ts';
 import type { ClusterHealth as _weir_v1_ClusterHealth, ClusterHealth__Output as _weir_v1_ClusterHealth__Output } from './weir/v1/ClusterHealth.ts';
 import type { CompactionProgress as _weir_v1_CompactionProgress, CompactionProgress__Output as _weir_v1_CompactionProgress__Output } from './weir/v1/CompactionProgress.ts';
 import type { ComparedLog as _weir_v1_ComparedLog, ComparedLog__Output as _weir_v1_ComparedLog__Output } from './weir/v1/ComparedLog.ts';
@@ -186,6 +187,7 @@ import type { ResumeBrokerRequest as _weir_v1_ResumeBrokerRequest, ResumeBrokerR
 import type { ResumeBrokerResponse as _weir_v1_ResumeBrokerResponse, ResumeBrokerResponse__Output as _weir_v1_ResumeBrokerResponse__Output } from './weir/v1/ResumeBrokerResponse.ts';
 import type { ScramCredential as _weir_v1_ScramCredential, ScramCredential__Output as _weir_v1_ScramCredential__Output } from './weir/v1/ScramCredential.ts';
 import type { SegmentDescription as _weir_v1_SegmentDescription, SegmentDescription__Output as _weir_v1_SegmentDescription__Output } from './weir/v1/SegmentDescription.ts';
+import type { SkewedClock as _weir_v1_SkewedClock, SkewedClock__Output as _weir_v1_SkewedClock__Output } from './weir/v1/SkewedClock.ts';
 import type { StalledMoves as _weir_v1_StalledMoves, StalledMoves__Output as _weir_v1_StalledMoves__Output } from './weir/v1/StalledMoves.ts';
 import type { Status as _weir_v1_Status, Status__Output as _weir_v1_Status__Output } from './weir/v1/Status.ts';
 import type { StopReason as _weir_v1_StopReason, StopReason__Output as _weir_v1_StopReason__Output } from './weir/v1/StopReason.ts';
@@ -246,6 +248,7 @@ export interface ProtoGrpcType {
       CheckStopRequest: MessageTypeDefinition<_weir_v1_CheckStopRequest, _weir_v1_CheckStopRequest__Output>
       CheckStopResponse: MessageTypeDefinition<_weir_v1_CheckStopResponse, _weir_v1_CheckStopResponse__Output>
       CleanupHold: MessageTypeDefinition<_weir_v1_CleanupHold, _weir_v1_CleanupHold__Output>
+      ClockHealth: MessageTypeDefinition<_weir_v1_ClockHealth, _weir_v1_ClockHealth__Output>
       ClusterHealth: MessageTypeDefinition<_weir_v1_ClusterHealth, _weir_v1_ClusterHealth__Output>
       CompactionProgress: MessageTypeDefinition<_weir_v1_CompactionProgress, _weir_v1_CompactionProgress__Output>
       ComparedLog: MessageTypeDefinition<_weir_v1_ComparedLog, _weir_v1_ComparedLog__Output>
@@ -403,6 +406,7 @@ export interface ProtoGrpcType {
       ResumeBrokerResponse: MessageTypeDefinition<_weir_v1_ResumeBrokerResponse, _weir_v1_ResumeBrokerResponse__Output>
       ScramCredential: MessageTypeDefinition<_weir_v1_ScramCredential, _weir_v1_ScramCredential__Output>
       SegmentDescription: MessageTypeDefinition<_weir_v1_SegmentDescription, _weir_v1_SegmentDescription__Output>
+      SkewedClock: MessageTypeDefinition<_weir_v1_SkewedClock, _weir_v1_SkewedClock__Output>
       StalledMoves: MessageTypeDefinition<_weir_v1_StalledMoves, _weir_v1_StalledMoves__Output>
       Status: MessageTypeDefinition<_weir_v1_Status, _weir_v1_Status__Output>
       StopReason: MessageTypeDefinition<_weir_v1_StopReason, _weir_v1_StopReason__Output>

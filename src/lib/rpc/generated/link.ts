@@ -47,7 +47,10 @@ import type { BucketStatus as _weir_v1_BucketStatus, BucketStatus__Output as _we
 import type { CheckStopRequest as _weir_v1_CheckStopRequest, CheckStopRequest__Output as _weir_v1_CheckStopRequest__Output } from './weir/v1/CheckStopRequest.ts';
 import type { CheckStopResponse as _weir_v1_CheckStopResponse, CheckStopResponse__Output as _weir_v1_CheckStopResponse__Output } from './weir/v1/CheckStopResponse.ts';
 import type { CleanupHold as _weir_v1_CleanupHold, CleanupHold__Output as _weir_v1_CleanupHold__Output } from './weir/v1/CleanupHold.ts';
+import type { ClockHealth as _weir_v1_ClockHealth, ClockHealth__Output as _weir_v1_ClockHealth__Output } from './weir/v1/ClockHealth.ts';
+import type { ClockReading as _weir_v1_ClockReading, ClockReading__Output as _weir_v1_ClockReading__Output } from './weir/v1/ClockReading.ts';
 import type { ClusterHealth as _weir_v1_ClusterHealth, ClusterHealth__Output as _weir_v1_ClusterHealth__Output } from './weir/v1/ClusterHealth.ts';
+import type { ClusterTime as _weir_v1_ClusterTime, ClusterTime__Output as _weir_v1_ClusterTime__Output } from './weir/v1/ClusterTime.ts';
 import type { CommitBackupRequest as _weir_v1_CommitBackupRequest, CommitBackupRequest__Output as _weir_v1_CommitBackupRequest__Output } from './weir/v1/CommitBackupRequest.ts';
 import type { CommitBackupResponse as _weir_v1_CommitBackupResponse, CommitBackupResponse__Output as _weir_v1_CommitBackupResponse__Output } from './weir/v1/CommitBackupResponse.ts';
 import type { CommitTiersRequest as _weir_v1_CommitTiersRequest, CommitTiersRequest__Output as _weir_v1_CommitTiersRequest__Output } from './weir/v1/CommitTiersRequest.ts';
@@ -225,6 +228,15 @@ import type { Quota as _weir_v1_Quota, Quota__Output as _weir_v1_Quota__Output }
 import type { QuotaAlteration as _weir_v1_QuotaAlteration, QuotaAlteration__Output as _weir_v1_QuotaAlteration__Output } from './weir/v1/QuotaAlteration.ts';
 import type { QuotaLimit as _weir_v1_QuotaLimit, QuotaLimit__Output as _weir_v1_QuotaLimit__Output } from './weir/v1/QuotaLimit.ts';
 import type { QuotaPart as _weir_v1_QuotaPart, QuotaPart__Output as _weir_v1_QuotaPart__Output } from './weir/v1/QuotaPart.ts';
+import type { RaftClient as _weir_v1_RaftClient, RaftDefinition as _weir_v1_RaftDefinition } from './weir/v1/Raft.ts';
+import type { RaftEntry as _weir_v1_RaftEntry, RaftEntry__Output as _weir_v1_RaftEntry__Output } from './weir/v1/RaftEntry.ts';
+import type { RaftEnvelope as _weir_v1_RaftEnvelope, RaftEnvelope__Output as _weir_v1_RaftEnvelope__Output } from './weir/v1/RaftEnvelope.ts';
+import type { RaftHello as _weir_v1_RaftHello, RaftHello__Output as _weir_v1_RaftHello__Output } from './weir/v1/RaftHello.ts';
+import type { RaftMember as _weir_v1_RaftMember, RaftMember__Output as _weir_v1_RaftMember__Output } from './weir/v1/RaftMember.ts';
+import type { RaftMembership as _weir_v1_RaftMembership, RaftMembership__Output as _weir_v1_RaftMembership__Output } from './weir/v1/RaftMembership.ts';
+import type { RaftMessage as _weir_v1_RaftMessage, RaftMessage__Output as _weir_v1_RaftMessage__Output } from './weir/v1/RaftMessage.ts';
+import type { RaftReceipt as _weir_v1_RaftReceipt, RaftReceipt__Output as _weir_v1_RaftReceipt__Output } from './weir/v1/RaftReceipt.ts';
+import type { RaftSnapshotChunk as _weir_v1_RaftSnapshotChunk, RaftSnapshotChunk__Output as _weir_v1_RaftSnapshotChunk__Output } from './weir/v1/RaftSnapshotChunk.ts';
 import type { Record as _weir_v1_Record, Record__Output as _weir_v1_Record__Output } from './weir/v1/Record.ts';
 import type { RecordError as _weir_v1_RecordError, RecordError__Output as _weir_v1_RecordError__Output } from './weir/v1/RecordError.ts';
 import type { RecordJobLossRequest as _weir_v1_RecordJobLossRequest, RecordJobLossRequest__Output as _weir_v1_RecordJobLossRequest__Output } from './weir/v1/RecordJobLossRequest.ts';
@@ -258,6 +270,7 @@ import type { ResumeBrokerResponse as _weir_v1_ResumeBrokerResponse, ResumeBroke
 import type { ResumeTopicsChange as _weir_v1_ResumeTopicsChange, ResumeTopicsChange__Output as _weir_v1_ResumeTopicsChange__Output } from './weir/v1/ResumeTopicsChange.ts';
 import type { ScramCredential as _weir_v1_ScramCredential, ScramCredential__Output as _weir_v1_ScramCredential__Output } from './weir/v1/ScramCredential.ts';
 import type { SegmentDescription as _weir_v1_SegmentDescription, SegmentDescription__Output as _weir_v1_SegmentDescription__Output } from './weir/v1/SegmentDescription.ts';
+import type { SkewedClock as _weir_v1_SkewedClock, SkewedClock__Output as _weir_v1_SkewedClock__Output } from './weir/v1/SkewedClock.ts';
 import type { StalledMoves as _weir_v1_StalledMoves, StalledMoves__Output as _weir_v1_StalledMoves__Output } from './weir/v1/StalledMoves.ts';
 import type { StartArchiveRequest as _weir_v1_StartArchiveRequest, StartArchiveRequest__Output as _weir_v1_StartArchiveRequest__Output } from './weir/v1/StartArchiveRequest.ts';
 import type { StartArchiveResponse as _weir_v1_StartArchiveResponse, StartArchiveResponse__Output as _weir_v1_StartArchiveResponse__Output } from './weir/v1/StartArchiveResponse.ts';
@@ -355,7 +368,10 @@ export interface ProtoGrpcType {
       CheckStopRequest: MessageTypeDefinition<_weir_v1_CheckStopRequest, _weir_v1_CheckStopRequest__Output>
       CheckStopResponse: MessageTypeDefinition<_weir_v1_CheckStopResponse, _weir_v1_CheckStopResponse__Output>
       CleanupHold: MessageTypeDefinition<_weir_v1_CleanupHold, _weir_v1_CleanupHold__Output>
+      ClockHealth: MessageTypeDefinition<_weir_v1_ClockHealth, _weir_v1_ClockHealth__Output>
+      ClockReading: MessageTypeDefinition<_weir_v1_ClockReading, _weir_v1_ClockReading__Output>
       ClusterHealth: MessageTypeDefinition<_weir_v1_ClusterHealth, _weir_v1_ClusterHealth__Output>
+      ClusterTime: MessageTypeDefinition<_weir_v1_ClusterTime, _weir_v1_ClusterTime__Output>
       CommitBackupRequest: MessageTypeDefinition<_weir_v1_CommitBackupRequest, _weir_v1_CommitBackupRequest__Output>
       CommitBackupResponse: MessageTypeDefinition<_weir_v1_CommitBackupResponse, _weir_v1_CommitBackupResponse__Output>
       CommitTiersRequest: MessageTypeDefinition<_weir_v1_CommitTiersRequest, _weir_v1_CommitTiersRequest__Output>
@@ -536,6 +552,15 @@ export interface ProtoGrpcType {
       QuotaAlteration: MessageTypeDefinition<_weir_v1_QuotaAlteration, _weir_v1_QuotaAlteration__Output>
       QuotaLimit: MessageTypeDefinition<_weir_v1_QuotaLimit, _weir_v1_QuotaLimit__Output>
       QuotaPart: MessageTypeDefinition<_weir_v1_QuotaPart, _weir_v1_QuotaPart__Output>
+      Raft: SubtypeConstructor<typeof grpc.Client, _weir_v1_RaftClient> & { service: _weir_v1_RaftDefinition }
+      RaftEntry: MessageTypeDefinition<_weir_v1_RaftEntry, _weir_v1_RaftEntry__Output>
+      RaftEnvelope: MessageTypeDefinition<_weir_v1_RaftEnvelope, _weir_v1_RaftEnvelope__Output>
+      RaftHello: MessageTypeDefinition<_weir_v1_RaftHello, _weir_v1_RaftHello__Output>
+      RaftMember: MessageTypeDefinition<_weir_v1_RaftMember, _weir_v1_RaftMember__Output>
+      RaftMembership: MessageTypeDefinition<_weir_v1_RaftMembership, _weir_v1_RaftMembership__Output>
+      RaftMessage: MessageTypeDefinition<_weir_v1_RaftMessage, _weir_v1_RaftMessage__Output>
+      RaftReceipt: MessageTypeDefinition<_weir_v1_RaftReceipt, _weir_v1_RaftReceipt__Output>
+      RaftSnapshotChunk: MessageTypeDefinition<_weir_v1_RaftSnapshotChunk, _weir_v1_RaftSnapshotChunk__Output>
       Record: MessageTypeDefinition<_weir_v1_Record, _weir_v1_Record__Output>
       RecordError: MessageTypeDefinition<_weir_v1_RecordError, _weir_v1_RecordError__Output>
       RecordJobLossRequest: MessageTypeDefinition<_weir_v1_RecordJobLossRequest, _weir_v1_RecordJobLossRequest__Output>
@@ -569,6 +594,7 @@ export interface ProtoGrpcType {
       ResumeTopicsChange: MessageTypeDefinition<_weir_v1_ResumeTopicsChange, _weir_v1_ResumeTopicsChange__Output>
       ScramCredential: MessageTypeDefinition<_weir_v1_ScramCredential, _weir_v1_ScramCredential__Output>
       SegmentDescription: MessageTypeDefinition<_weir_v1_SegmentDescription, _weir_v1_SegmentDescription__Output>
+      SkewedClock: MessageTypeDefinition<_weir_v1_SkewedClock, _weir_v1_SkewedClock__Output>
       StalledMoves: MessageTypeDefinition<_weir_v1_StalledMoves, _weir_v1_StalledMoves__Output>
       StartArchiveRequest: MessageTypeDefinition<_weir_v1_StartArchiveRequest, _weir_v1_StartArchiveRequest__Output>
       StartArchiveResponse: MessageTypeDefinition<_weir_v1_StartArchiveResponse, _weir_v1_StartArchiveResponse__Output>

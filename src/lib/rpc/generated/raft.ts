@@ -1,6 +1,8 @@
 import type * as grpc from '@grpc/grpc-js';
 import type { MessageTypeDefinition } from '@grpc/proto-loader';
 
+import type { ClockReading as _weir_v1_ClockReading, ClockReading__Output as _weir_v1_ClockReading__Output } from './weir/v1/ClockReading.ts';
+import type { ClusterTime as _weir_v1_ClusterTime, ClusterTime__Output as _weir_v1_ClusterTime__Output } from './weir/v1/ClusterTime.ts';
 import type { RaftClient as _weir_v1_RaftClient, RaftDefinition as _weir_v1_RaftDefinition } from './weir/v1/Raft.ts';
 import type { RaftEntry as _weir_v1_RaftEntry, RaftEntry__Output as _weir_v1_RaftEntry__Output } from './weir/v1/RaftEntry.ts';
 import type { RaftEnvelope as _weir_v1_RaftEnvelope, RaftEnvelope__Output as _weir_v1_RaftEnvelope__Output } from './weir/v1/RaftEnvelope.ts';
@@ -18,6 +20,8 @@ type SubtypeConstructor<Constructor extends new (...args: any) => any, Subtype> 
 export interface ProtoGrpcType {
   weir: {
     v1: {
+      ClockReading: MessageTypeDefinition<_weir_v1_ClockReading, _weir_v1_ClockReading__Output>
+      ClusterTime: MessageTypeDefinition<_weir_v1_ClusterTime, _weir_v1_ClusterTime__Output>
       Raft: SubtypeConstructor<typeof grpc.Client, _weir_v1_RaftClient> & { service: _weir_v1_RaftDefinition }
       RaftEntry: MessageTypeDefinition<_weir_v1_RaftEntry, _weir_v1_RaftEntry__Output>
       RaftEnvelope: MessageTypeDefinition<_weir_v1_RaftEnvelope, _weir_v1_RaftEnvelope__Output>

@@ -1,4 +1,4 @@
-// Checks that no job is acquired early (Q5). Clocks differ and jump, so a job is due once the clock of one of its
+// Checks that no job is acquired early (Q5). Clocks differ and jump, so a job is due once the time on one of its
 // partition's leaders has reached its due time.
 
 import { getOrCreate } from '../../../../src/lib/base/maps.ts'

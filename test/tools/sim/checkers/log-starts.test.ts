@@ -27,7 +27,7 @@ function highestStart(settings: Partial<TopicConfig>, trimmed = 0, role: 'leader
   const config = { 'cleanup.policy': 'delete', 'retention.ms': -1, 'retention.bytes': -1, ...settings } as TopicConfig
   for (let logStartOffset = 1; logStartOffset <= 10; logStartOffset++) {
     const replica = { topicId: 'T', topic: 't', index: 0, config, role, image: { isr: [1] }, log: { logStartOffset } }
-    checker.check({ id: 1, name: 'b1', clock: { highestWallMs: 1_000 } }, replica, batches)
+    checker.check({ id: 1, name: 'b1', time: { highestWallMs: 1_000 } }, replica, batches)
     if (violations.length > 0) return logStartOffset - 1
   }
   return 10

@@ -16,7 +16,7 @@ export type RetainingReplica = Pick<ObservedReplica, 'topicId' | 'topic' | 'inde
   readonly image: Pick<ObservedReplica['image'], 'isr'>
   readonly log: { readonly logStartOffset: number }
 }
-export type RetainingNode = Pick<BrokerNode, 'id' | 'name'> & { readonly clock: { readonly highestWallMs: number } }
+export type RetainingNode = Pick<BrokerNode, 'id' | 'name'> & { readonly time: { readonly highestWallMs: number } }
 
 interface Allowance {
   /** The offset before which every replica may delete, because followers adopt the log start of their leader. */
@@ -62,7 +62,7 @@ export class LogStarts {
     }
     const { retentionBytes, retentionMs } = allowance
     const unexpired =
-      history === undefined ? from : history.lastRequiredSince(from, start, node.clock.highestWallMs - retentionMs)
+      history === undefined ? from : history.lastRequiredSince(from, start, node.time.highestWallMs - retentionMs)
     if (unexpired === undefined || (history?.bytesAfter(unexpired) ?? -1) >= retentionBytes) return true
     this.#world.fail(
       'retention',

@@ -15,6 +15,7 @@ import { readReplicas } from './kafka-readers.ts'
 import { Queue } from './queue.ts'
 import { SchemaWorkload } from './schemas.ts'
 import type { Swarm } from './swarm.ts'
+import { setClockWrong } from './wrong-clock.ts'
 
 const SAME_METADATA_WITHIN_MS = 15_000
 const READABLE_WITHIN_MS = 5_000
@@ -42,6 +43,7 @@ export class CheckedCluster {
       ? new Queue(swarm, this.checkers.replication.losses.lossy, source?.queue)
       : undefined
     this.schemas = swarm.has('schemas') ? new SchemaWorkload(swarm) : undefined
+    if (swarm.has('wrong clock')) setClockWrong(swarm)
   }
 
   observeDamage({ disks }: Nemesis): void {

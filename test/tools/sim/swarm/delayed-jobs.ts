@@ -59,14 +59,14 @@ export function stepClocks(swarm: Swarm): Promise<void> {
 
 /** Advances the clocks of a cluster that takes over a queue, so that what was due in `source` is also due there. */
 export function catchUpClocks({ cluster }: Swarm, source: Swarm): void {
-  const latestMs = Math.max(...Array.from(source.cluster.machines.values(), ({ clock }) => clock.highestWallMs))
-  for (const { clock } of cluster.brokers) clock.jumpWall(Math.max(0, latestMs - clock.wallMs))
+  const latestMs = Math.max(...Array.from(source.cluster.machines.values(), ({ time }) => time.highestWallMs))
+  for (const { clock } of cluster.machines.values()) clock.jumpWall(Math.max(0, latestMs - clock.wallMs))
 }
 
 /** Corrects the clocks that the faults have left so far behind that jobs would not become due during the run. */
 export function correctSlowClocks({ cluster, world }: Swarm): void {
   const latestMs = Math.max(WALL_EPOCH_MS + world.nowMs, ...cluster.brokers.map(({ clock }) => clock.highestWallMs))
-  for (const { clock } of cluster.brokers) {
+  for (const { clock } of cluster.nodes) {
     if (latestMs - clock.wallMs > 2 * STEP_MS_MAX) clock.jumpWall(latestMs - clock.wallMs)
   }
 }

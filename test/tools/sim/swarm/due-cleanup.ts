@@ -20,7 +20,7 @@ const SUPERSEDED_SHARE_MAX = 0.1
 export function expiredEnd(swarm: Swarm, log: CommittedLog, { config, log: local }: Partition): number {
   if (!config['cleanup.policy'].includes('delete')) return 0
   const { 'retention.bytes': limitBytes, 'retention.ms': limitMs } = config
-  const nowMs = swarm.broker(swarm.stateOf(log)!.leader)!.clock.wallMs
+  const nowMs = swarm.broker(swarm.stateOf(log)!.leader)!.time.wallMs
   const remote = remoteSegments(swarm, log)
   const remoteEnd = remote.at(-1)?.nextOffset ?? 0
   const segments = [...remote, ...local.segments.all.filter(({ nextOffset }) => nextOffset > remoteEnd)]

@@ -47,7 +47,8 @@ export const FEATURES = [
   'bucket restore',
   'undelete',
   'schemas',
-  'thin clients'
+  'thin clients',
+  'wrong clock'
 ] as const
 export type Feature = (typeof FEATURES)[number]
 
@@ -55,7 +56,7 @@ export type ClusterRole = 'source' | 'mirror target' | 'restored cluster'
 
 /** The features that the other clusters can have. A restored cluster has those that its source had. */
 export const ROLE_FEATURES: Readonly<Record<Exclude<ClusterRole, 'source'>, readonly Feature[]>> = {
-  'mirror target': ['queues', 'disk faults', 'tiering', 'undelete', 'schemas'],
+  'mirror target': ['queues', 'disk faults', 'tiering', 'undelete', 'schemas', 'wrong clock'],
   'restored cluster': ['queues', 'tiering', 'schemas']
 }
 /** The rows and columns of the table. */

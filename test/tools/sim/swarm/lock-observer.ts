@@ -60,7 +60,7 @@ export class LockObserver implements ShareConsumer {
     const log = swarm.recorder.logOf(id)!
     const expiresMs = this.#isClosed ? 0 : this.#expiry({ stored })
     const shared = { member: this.#member, leaderEpoch, acquiredMs, expiresMs, isStored: stored !== undefined }
-    queue.checkers.dueTimes.leaderShows(log, node.clock.wallMs)
+    queue.checkers.dueTimes.leaderShows(log, node.time.wallMs)
     const added = offsetsIn(ranges).map((offset) => {
       const lock = { ...shared, log, offset, stored }
       this.#locks.set(keyOf(id, offset), lock)

@@ -28,7 +28,7 @@ export function observeQueue(swarm: Swarm, queue: SwarmQueue): void {
       const { index: partition, role, topic, topicId } = replica
       const log = recorder.logOf({ topicId, partition })
       if (log !== undefined) holds.observe(node, replica, log)
-      if (log !== undefined && role === 'leader') queue.checkers.dueTimes.leaderShows(log, node.clock.wallMs)
+      if (log !== undefined && role === 'leader') queue.checkers.dueTimes.leaderShows(log, node.time.wallMs)
       const hasLetters = topic === DEAD_LETTER_TOPIC || DEAD_JOBS_NAMES.includes(topic)
       if (hasLetters && isNew(replica.log)) observeLetters(swarm, queue, replica)
     }

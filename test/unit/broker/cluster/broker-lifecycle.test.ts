@@ -12,7 +12,8 @@ import { methods } from '../../../../src/lib/rpc/protos.ts'
 import { okStatus, statusOf } from '../../../../src/lib/rpc/status-codec.ts'
 import { FakeNetwork } from '../../../support/fake-network.ts'
 import { FakeLogger } from '../../../support/fake-ports.ts'
-import { FakeTime } from '../../../support/fake-time.ts'
+import { ClusterClock } from '../../../../src/lib/time/cluster-clock.ts'
+import { clockOf, FakeTime } from '../../../support/fake-time.ts'
 
 const HEARTBEAT_MS = 100
 
@@ -82,7 +83,7 @@ async function createFixture(addressOf = (id: number) => `c${id}`) {
   /** Simulates a blocked event loop. This time is added to the broker's clock without firing any timers. */
   const busy = { ms: 0 }
   const lifecycle = new BrokerLifecycle({
-    clock: { monotonicMs: () => time.monotonicMs() + busy.ms, wallMs: () => time.wallMs() },
+    clock: clockOf({ monotonicMs: () => time.monotonicMs() + busy.ms, wallMs: () => time.wallMs() }),
     timers: time,
     logger,
     heartbeatMs: HEARTBEAT_MS,
@@ -96,6 +97,7 @@ async function createFixture(addressOf = (id: number) => `c${id}`) {
     })
   })
   lifecycle.start({
+    clock: new ClusterClock(time),
     stored: { hasReplicas: false, topicIds: [] },
     registration: () => ({
       clusterId: 'c',

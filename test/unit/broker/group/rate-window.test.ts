@@ -3,11 +3,12 @@
 import { expect } from 'chai'
 
 import { PERMIT_LEASE_MS, RateWindow, type RateRecord } from '../../../../broker/group/share/rate-window.ts'
+import { clockOf } from '../../../support/fake-time.ts'
 
 function windowOf(max: number, stored: RateRecord | null = null) {
   const limit = { max, durationMs: 1_000 }
   const time = { ms: 0, wallStepMs: 0 }
-  const clock = { monotonicMs: () => time.ms, wallMs: () => time.ms + time.wallStepMs }
+  const clock = clockOf({ monotonicMs: () => time.ms, wallMs: () => time.ms + time.wallStepMs })
   const window = new RateWindow(clock, stored)
   let [grants, granted] = [0, 0]
   return {

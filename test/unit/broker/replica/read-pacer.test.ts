@@ -4,7 +4,7 @@ import { expect } from 'chai'
 
 import { readPacer } from '../../../../broker/replica/fetch/read-pacer.ts'
 import { sleep } from '../../../../src/lib/base/async.ts'
-import { FakeTime } from '../../../support/fake-time.ts'
+import { clockOf, FakeTime } from '../../../support/fake-time.ts'
 
 const times = <T>(length: number, create: (index: number) => T) => Array.from({ length }, (_, index) => create(index))
 
@@ -39,7 +39,7 @@ describe('the read pacer', () => {
         })
       }
       let nowMs = 0
-      const paced = readPacer({ clock: { monotonicMs: () => nowMs, wallMs: () => nowMs }, timers })
+      const paced = readPacer({ clock: clockOf({ monotonicMs: () => nowMs, wallMs: () => nowMs }), timers })
       const lookUp = () => {
         nowMs += costMs
         return Promise.resolve(perIteration[perIteration.length - 1]!++)

@@ -3,11 +3,12 @@
 import { expect } from 'chai'
 
 import { UsageMeter } from '../../../../broker/replica/status/usage-meter.ts'
+import { clockOf } from '../../../support/fake-time.ts'
 
 describe('usage meter', () => {
   it('counts every byte once, and keeps the traffic of a removed replica', () => {
     let nowMs = 40
-    const clock = { monotonicMs: () => nowMs, wallMs: () => 1_000 + nowMs }
+    const clock = clockOf({ monotonicMs: () => nowMs, wallMs: () => 1_000 + nowMs })
     const meter = new UsageMeter(clock, { diskSpace: { totalBytes: 900, usableBytes: 700 } })
     const kept = { producedBytes: 10, fetchedBytes: 1, log: { sizeBytes: 100 } }
     const removed = { producedBytes: 20, fetchedBytes: 2, log: { sizeBytes: 50 } }

@@ -23,6 +23,7 @@ const CASES: Readonly<Record<Exclude<HealthProblemCode, 'no-quorum' | 'no-broker
     'brokers-disconnected': [{ node: { disconnectedBrokers: [1] }, otherNode: { disconnectedBrokers: [2] } }],
     'metadata-stalled': [{ node: { metadataStalled: true } }],
     'disk-hung': [{ broker: { diskHung: true } }],
+    'time-not-agreed': [{ health: { clocks: { agreed: false, skewed: [] } } }],
     'disk-full': [{ broker: { full: true } }],
     'replicas-failed': [{ broker: { failedReplicas: 1 } }],
     'records-corrupt': [{ broker: { damaged: [RANGE] } }],

@@ -240,7 +240,7 @@ export class Applications {
     if (outcome === 'defer') job.defer(delayMs)
     else job.retryAfter(delayMs)
     // Any broker may apply the delay, and its clock may jump back before it does.
-    const earliestAt = Math.min(...cluster.brokers.map(({ clock }) => clock.wallMs)) - CLOCK_JUMP_MS_MAX
+    const earliestAt = Math.min(...cluster.nodes.map(({ clock }) => clock.wallMs)) - CLOCK_JUMP_MS_MAX
     return { is: 'unfinished', dueAt: earliestAt + delayMs }
   }
 

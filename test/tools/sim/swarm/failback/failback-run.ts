@@ -114,7 +114,7 @@ export class FailbackRun {
   #startApplications(generation: number, phase: Swarm['phase']): Applications {
     const { swarm } = this.#primary
     const brokers = this.#clusters.flatMap((checked) => checked.swarm.cluster.brokers)
-    const latestAt = () => Math.max(...brokers.map(({ clock }) => clock.highestWallMs))
+    const latestAt = () => Math.max(...brokers.map(({ time }) => time.highestWallMs))
     const applications = new Applications(swarm, this.#plan, this.#ledgers, generation, latestAt)
     swarm.phase = phase
     applications.start()

@@ -20,7 +20,7 @@ import { buildBatch } from '../../../../../src/lib/records/builder.ts'
 import { paddingBatch } from '../../../../../src/lib/records/padding.ts'
 import { recordsIn } from '../../../../../src/lib/records/record.ts'
 import { fakeData } from '../../../../support/fake-ports.ts'
-import { FakeTime } from '../../../../support/fake-time.ts'
+import { clockOf, FakeTime } from '../../../../support/fake-time.ts'
 import { brokers, start, topic, type ReplicaFixture } from '../../replica/replica-fixture.ts'
 
 export interface NewJob {
@@ -174,7 +174,7 @@ export class VirtualQueue implements AsyncDisposable {
     const { image, ports, replicas } = this.#broker
     this.#shares = new ShareManager({
       ...ports,
-      clock: { monotonicMs: () => this.time.monotonicMs(), wallMs: () => this.wallMs },
+      clock: clockOf({ monotonicMs: () => this.time.monotonicMs(), wallMs: () => this.wallMs }),
       replicas,
       image,
       recordJobLoss: (loss: unknown) => Promise.resolve(this.losses.push(loss) > 0),

@@ -42,7 +42,7 @@ describe('token signing keys', () => {
     await once(server.listen(0, '127.0.0.1'), 'listening')
     const keys = `http://127.0.0.1:${(server.address() as AddressInfo).port}/keys`
     check = tokenCheck(rulesFor(keys, { 'jwks.endpoint.refresh.ms': String(TEN_MINUTES_MS) }), {
-      clock: { monotonicMs: () => nowMs },
+      clock: { monotonicMs: () => nowMs, wallMs: Date.now },
       logger: {
         warn: (message) => {
           warnings.push(message)

@@ -5,6 +5,7 @@ import type { LogConflictList as _weir_v1_LogConflictList, LogConflictList__Outp
 import type { StalledMoves as _weir_v1_StalledMoves, StalledMoves__Output as _weir_v1_StalledMoves__Output } from '../../weir/v1/StalledMoves.ts';
 import type { WarningList as _weir_v1_WarningList, WarningList__Output as _weir_v1_WarningList__Output } from '../../weir/v1/WarningList.ts';
 import type { JobLossList as _weir_v1_JobLossList, JobLossList__Output as _weir_v1_JobLossList__Output } from '../../weir/v1/JobLossList.ts';
+import type { ClockHealth as _weir_v1_ClockHealth, ClockHealth__Output as _weir_v1_ClockHealth__Output } from '../../weir/v1/ClockHealth.ts';
 
 export interface ClusterHealth {
   'topics'?: (number);
@@ -24,6 +25,7 @@ export interface ClusterHealth {
   'retentionMismatches'?: (_weir_v1_WarningList | null);
   'stoppedMirrorTopics'?: (number);
   'jobLosses'?: (_weir_v1_JobLossList | null);
+  'clocks'?: (_weir_v1_ClockHealth | null);
   '_cleanupPaused'?: "cleanupPaused";
   '_retentionMismatches'?: "retentionMismatches";
   '_imbalance'?: "imbalance";
@@ -33,6 +35,7 @@ export interface ClusterHealth {
   '_colocated'?: "colocated";
   '_singleHostIsr'?: "singleHostIsr";
   '_stoppedMirrorTopics'?: "stoppedMirrorTopics";
+  '_clocks'?: "clocks";
 }
 
 export interface ClusterHealth__Output {
@@ -53,6 +56,7 @@ export interface ClusterHealth__Output {
   'retentionMismatches'?: (_weir_v1_WarningList__Output | null);
   'stoppedMirrorTopics'?: (number);
   'jobLosses'?: (_weir_v1_JobLossList__Output | null);
+  'clocks'?: (_weir_v1_ClockHealth__Output | null);
   '_cleanupPaused'?: "cleanupPaused";
   '_retentionMismatches'?: "retentionMismatches";
   '_imbalance'?: "imbalance";
@@ -62,4 +66,5 @@ export interface ClusterHealth__Output {
   '_colocated'?: "colocated";
   '_singleHostIsr'?: "singleHostIsr";
   '_stoppedMirrorTopics'?: "stoppedMirrorTopics";
+  '_clocks'?: "clocks";
 }

@@ -4,6 +4,7 @@ import type { DamagedRange as _weir_v1_DamagedRange, DamagedRange__Output as _we
 import type { BrokerFile as _weir_v1_BrokerFile, BrokerFile__Output as _weir_v1_BrokerFile__Output } from '../../weir/v1/BrokerFile.ts';
 import type { MoveReport as _weir_v1_MoveReport, MoveReport__Output as _weir_v1_MoveReport__Output } from '../../weir/v1/MoveReport.ts';
 import type { PeerList as _weir_v1_PeerList, PeerList__Output as _weir_v1_PeerList__Output } from '../../weir/v1/PeerList.ts';
+import type { ClockReading as _weir_v1_ClockReading, ClockReading__Output as _weir_v1_ClockReading__Output } from '../../weir/v1/ClockReading.ts';
 import type { Long } from '@grpc/proto-loader';
 
 export interface WatchRequest {
@@ -34,6 +35,7 @@ export interface WatchRequest {
   'hostId'?: (string);
   'suspected'?: (_weir_v1_PeerList | null);
   'directoryEpoch'?: (number | string | Long);
+  'clock'?: (_weir_v1_ClockReading | null);
   '_incarnationId'?: "incarnationId";
   '_version'?: "version";
   '_featureLevel'?: "featureLevel";
@@ -45,6 +47,7 @@ export interface WatchRequest {
   '_controllerEpoch'?: "controllerEpoch";
   '_clusterId'?: "clusterId";
   '_echoedClockMs'?: "echoedClockMs";
+  '_clock'?: "clock";
   '_suspected'?: "suspected";
   '_hostId'?: "hostId";
   '_directoryEpoch'?: "directoryEpoch";
@@ -78,6 +81,7 @@ export interface WatchRequest__Output {
   'hostId'?: (string);
   'suspected'?: (_weir_v1_PeerList__Output | null);
   'directoryEpoch'?: (number);
+  'clock'?: (_weir_v1_ClockReading__Output | null);
   '_incarnationId'?: "incarnationId";
   '_version'?: "version";
   '_featureLevel'?: "featureLevel";
@@ -89,6 +93,7 @@ export interface WatchRequest__Output {
   '_controllerEpoch'?: "controllerEpoch";
   '_clusterId'?: "clusterId";
   '_echoedClockMs'?: "echoedClockMs";
+  '_clock'?: "clock";
   '_suspected'?: "suspected";
   '_hostId'?: "hostId";
   '_directoryEpoch'?: "directoryEpoch";

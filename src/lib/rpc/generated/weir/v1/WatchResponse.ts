@@ -4,6 +4,7 @@ import type { Status as _weir_v1_Status, Status__Output as _weir_v1_Status__Outp
 import type { VoterList as _weir_v1_VoterList, VoterList__Output as _weir_v1_VoterList__Output } from '../../weir/v1/VoterList.ts';
 import type { SuspectDisks as _weir_v1_SuspectDisks, SuspectDisks__Output as _weir_v1_SuspectDisks__Output } from '../../weir/v1/SuspectDisks.ts';
 import type { PeerList as _weir_v1_PeerList, PeerList__Output as _weir_v1_PeerList__Output } from '../../weir/v1/PeerList.ts';
+import type { ClusterTime as _weir_v1_ClusterTime, ClusterTime__Output as _weir_v1_ClusterTime__Output } from '../../weir/v1/ClusterTime.ts';
 import type { Long } from '@grpc/proto-loader';
 
 export interface WatchResponse {
@@ -25,10 +26,12 @@ export interface WatchResponse {
   'suspectDisks'?: (_weir_v1_SuspectDisks | null);
   'suspectedBy'?: (_weir_v1_PeerList | null);
   'wantsDirectoryEpoch'?: (boolean);
+  'time'?: (_weir_v1_ClusterTime | null);
   '_wantsLoad'?: "wantsLoad";
   '_voters'?: "voters";
   '_maxHeartbeatIntervalMs'?: "maxHeartbeatIntervalMs";
   '_clockMs'?: "clockMs";
+  '_time'?: "time";
   '_suspectDisks'?: "suspectDisks";
   '_suspectedBy'?: "suspectedBy";
   '_wantsDirectoryEpoch'?: "wantsDirectoryEpoch";
@@ -53,10 +56,12 @@ export interface WatchResponse__Output {
   'suspectDisks'?: (_weir_v1_SuspectDisks__Output | null);
   'suspectedBy'?: (_weir_v1_PeerList__Output | null);
   'wantsDirectoryEpoch'?: (boolean);
+  'time'?: (_weir_v1_ClusterTime__Output | null);
   '_wantsLoad'?: "wantsLoad";
   '_voters'?: "voters";
   '_maxHeartbeatIntervalMs'?: "maxHeartbeatIntervalMs";
   '_clockMs'?: "clockMs";
+  '_time'?: "time";
   '_suspectDisks'?: "suspectDisks";
   '_suspectedBy'?: "suspectedBy";
   '_wantsDirectoryEpoch'?: "wantsDirectoryEpoch";
