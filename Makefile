@@ -58,7 +58,7 @@ C8 := .cache/c8-$(C8_VERSION)/node_modules/.bin/c8
 # The drills that `make drill-smoke` runs, and the number of trials of each.
 DRILLS := kill-leader kill-follower kill-controller kill-leader-and-controller pause-leader kill-all disk-full \
 	replace-controllers scale-out \
-	isolate-leader kill-coordinator group-churn queue transactions bit-rot disk-fault mirror publish
+	isolate-leader wrong-clock kill-coordinator group-churn queue transactions bit-rot disk-fault mirror publish
 TRIALS ?= 3
 WEIR := node dist/src/cli/main.js
 

@@ -9,9 +9,11 @@ import { ORDERED_LOCK_MS } from '../drill/ordered-jobs.ts'
 import type { QueueVerdict } from '../drill/queue-drill.ts'
 import { DRILLS, type DrillScript } from '../drill/scripts.ts'
 import { formatSpread } from '../drill/statistics.ts'
+import { WRONG_CLOCK_BROKER_CONFIG } from '../drill/wrong-clock.ts'
 import { nodeDisk } from '../lib/os/node-disk.ts'
 import { systemClock, systemTimers } from '../lib/os/system.ts'
 import { BrokerProxies } from './local/broker-proxies.ts'
+import { CLOCK_PRELOAD, setClockError } from './drill-clock/node-clocks.ts'
 import { startDrillMember, startTwoQueueWorker } from './drill-member/start.ts'
 import { withDrillCluster } from './drill-cluster.ts'
 import type { LocalCluster } from './local/local-cluster.ts'
@@ -120,6 +122,7 @@ async function runOnTemporaryCluster(
     ...(script.usesQueue && {
       controllerConfig: { 'group.share.min.record.lock.duration.ms': String(ORDERED_LOCK_MS) }
     }),
+    ...(script.shiftsClocks && { preload: CLOCK_PRELOAD, brokerConfig: WRONG_CLOCK_BROKER_CONFIG }),
     ...(proxies && { advertised: proxies.addresses }),
     ...(volume === undefined
       ? {}
@@ -151,6 +154,7 @@ async function runOnTemporaryCluster(
         ...(script.replacesControllers && { replaceable: cluster }),
         disk: nodeDisk(),
         ...(options.from !== undefined && { upgradable: upgradableNodes(cluster, options.from) }),
+        ...(script.shiftsClocks && { setClockError }),
         ...(proxies && { network: proxies }),
         startMember: (topic, group, report) => startDrillMember(cluster.bootstrap, topic, group, report),
         startWorker: (topic, group, report) => startTwoQueueWorker(cluster.bootstrap, topic, group, report),
@@ -261,6 +265,12 @@ function reportText(report: DrillReport): string {
           ['consumer error with all replicas corrupt', report.rot.withoutGoodCopy] as const
         ]),
     ...(report.isolation === undefined ? [] : [['unstable partitions', String(report.isolation.unstable)] as const]),
+    ...(report.clocks === undefined
+      ? []
+      : [
+          ['committed offsets lost', String(report.clocks.offsetsLost)] as const,
+          ['clocks misreported by health', String(report.clocks.misreported)] as const
+        ]),
     [measurementName(report), formatSpread(unavailableMs)],
     ...(metadataCommitMs === undefined
       ? []

@@ -24,6 +24,7 @@ import { RECOVERY_MAX_MS, STEADY_MS, untilSteady } from './polling.ts'
 import { UpgradeDrill, type UpgradableNode, type UpgradeVerdict } from './rolling-upgrade.ts'
 import { spread, type Spread } from './statistics.ts'
 import { Workload } from './workload.ts'
+import { ClockDrill, clockFailures, type ClockVerdict } from './wrong-clock.ts'
 
 const TOPIC = 'drill'
 const COPY = 'drill-copy'
@@ -66,6 +67,8 @@ export interface DrillOptions {
   readonly volume?: Volume
   /** The network between the brokers. Required by the `isolate-leader` drill. */
   readonly network?: BrokerNetwork
+  /** Required by the `wrong-clock` drill. */
+  readonly setClockError?: (node: DrillNode, errorMs: number) => void
   /** The nodes, which run an older release. Required by the `rolling-upgrade` drill, which then runs one trial. */
   readonly upgradable?: readonly UpgradableNode[]
   /** Starts a process that consumes `topic` as a member of `group`. Required by the consumer group drills. */
@@ -86,6 +89,7 @@ interface DrillFindings extends LedgerVerdict {
   readonly rot?: RotVerdict
   readonly scale?: ScaleVerdict
   readonly isolation?: IsolationVerdict
+  readonly clocks?: ClockVerdict
 }
 
 export interface DrillReport extends DrillFindings {
@@ -131,7 +135,9 @@ export async function runDrill(options: DrillOptions): Promise<DrillReport> {
   const { network } = options
   const isolating = network && new IsolationDrill({ ...options, network, topic: TOPIC, ackGaps: ledger.ackGaps })
   const upgrading = upgradeDrill(options, ledger)
+  const shifting = clockDrill(options, ledger)
   try {
+    await shifting?.start()
     await group?.start()
     await queue?.start()
     await bitRot?.start()
@@ -143,6 +149,7 @@ export async function runDrill(options: DrillOptions): Promise<DrillReport> {
         bitRot ??
         scaling ??
         isolating ??
+        shifting ??
         queue ??
         (group && {
           runTrial: (random) => group.runTrial(options.script.groupTarget!, random)
@@ -169,7 +176,8 @@ export async function runDrill(options: DrillOptions): Promise<DrillReport> {
       ...(upgrading && { upgrade: upgrading.verdict }),
       ...(rot && { rot }),
       ...(scaling && { scale: scaling.verdict }),
-      ...(isolating && { isolation: isolating.verdict })
+      ...(isolating && { isolation: isolating.verdict }),
+      ...(shifting && { clocks: await shifting.evaluate() })
     }
     return buildReport(options, all, measured, workload.failure)
   } finally {
@@ -192,6 +200,24 @@ async function startCopiers({ clock, timers, weir }: DrillOptions): Promise<Copi
 function upgradeDrill(options: DrillOptions, { ackGaps }: Ledger): UpgradeDrill | undefined {
   const partitions = Array.from({ length: PARTITIONS }, (_, index) => index)
   return options.upgradable && new UpgradeDrill({ ...options, nodes: options.upgradable, partitions, ackGaps })
+}
+
+function clockDrill(options: DrillOptions, { ackGaps }: Ledger): ClockDrill | undefined {
+  const { cluster, setClockError } = options
+  if (setClockError === undefined) return undefined
+  const nodes = (['broker', 'controller'] as const).flatMap((kind) =>
+    cluster[`${kind}s`].map((node) => ({
+      kind,
+      id: node.id,
+      setClockError: (errorMs: number) => setClockError(node, errorMs),
+      restart: () => {
+        node.kill('SIGKILL')
+        return recover(node, { kind, id: node.id, signal: 'SIGKILL' })
+      }
+    }))
+  )
+  const partitions = Array.from({ length: PARTITIONS }, (_, index) => index)
+  return new ClockDrill({ ...options, nodes, topic: TOPIC, partitions, ackGaps })
 }
 
 function rotDrill(options: DrillOptions): RotDrill {
@@ -273,6 +299,7 @@ function buildReport(
     ...((found.isolation?.unstable ?? 0) === 0
       ? []
       : ['leaders or ISRs changed again after recovery, or the isolated broker was still in an ISR']),
+    ...(found.clocks === undefined ? [] : clockFailures(found.clocks)),
     ...(found.failed === 0 ? [] : [`${found.failed} sends failed (${failure})`]),
     ...(unavailableMs.p99 <= script.limitMs ? [] : [`the cluster was unavailable for longer than ${script.limitMs} ms`])
   ]

@@ -49,6 +49,8 @@ export interface DrillScript {
   readonly changesFiles?: true
   /** Disconnects a partition leader from the other brokers without killing any process. */
   readonly isolatesLeader?: true
+  /** Sets the clock of one node wrong, and restarts the node with it. */
+  readonly shiftsClocks?: true
   /** Starts with one controller, and adds and removes controllers. Measures the longest gap in metadata commits. */
   readonly replacesControllers?: true
   /** Upgrades a cluster of an older release, rolls it back, upgrades it again and finalizes the upgrade. */
@@ -104,6 +106,13 @@ export const DRILLS: readonly DrillScript[] = [
     isolatesLeader: true,
     faults: () => [],
     about: 'drop packets between a partition leader and the other brokers, in one or both directions'
+  },
+  {
+    name: 'wrong-clock',
+    about: "set a broker's or the active controller's clock wrong by up to a year, then kill -9 and restart that node",
+    limitMs: 1_000,
+    shiftsClocks: true,
+    faults: () => []
   },
   {
     name: 'kill-all',

@@ -82,6 +82,8 @@ export interface LocalClusterOptions extends HostOptions {
   readonly advertised?: readonly string[]
   /** The package directory of an older release with which the nodes are started. Default: this release. */
   readonly release?: string
+  /** A module that every node imports first. */
+  readonly preload?: URL
   /** Aborts the startup, which makes `start` reject. */
   readonly signal?: AbortSignal
   readonly logLevel?: 'debug' | 'info' | 'warn' | 'error' | 'silent'
@@ -251,7 +253,8 @@ class NodeSupervisor {
   #environment(): Readonly<Record<string, string | undefined>> {
     const env: Record<string, string | undefined> = { ...process.env }
     for (const name of NODE_SPECIFIC_VARIABLES) env[name] = undefined
-    const { bucket } = this.#options
+    const { bucket, preload } = this.#options
+    if (preload !== undefined) env['NODE_OPTIONS'] = `${env['NODE_OPTIONS'] ?? ''} --import=${preload.href}`
     if (bucket !== undefined) env['WEIR_REMOTE_STORAGE_URL'] = undefined
     if (bucket?.endpoint !== undefined) env['WEIR_REMOTE_STORAGE_ENDPOINT'] = undefined
     env[EPHEMERAL_DIR_VARIABLE] = this.#temporary ? this.data : undefined
