@@ -42,7 +42,8 @@ export interface FetchedBatches {
    * so only the next batch can show that the gap is real.
    */
   readonly unconfirmedAt: number
-  /** The size of the last batch in `bytes`. */
+  /** The base offset and the size of the last batch in `bytes`. */
+  readonly lastBaseOffset: number
   readonly lastBytes: number
   /** The base offset of the batch that follows `bytes`, or -1 if the response does not show it. */
   readonly followingOffset: number
@@ -54,7 +55,7 @@ export interface FetchedBatches {
 export function scanBatches(records: Uint8Array, offset: number, verifiesChecksums = false): FetchedBatches {
   let [from, at, nextOffset, lastEpoch, hasHoles] = [0, 0, offset, -1, false]
   let [previousEnd, unconfirmedAt] = [0, -1]
-  let lastBytes = 0
+  let [lastBaseOffset, lastBytes] = [-1, 0]
   let lastGap: Hole | undefined
   const finish = (text?: string, kind: DefectKind = 'invalid'): FetchedBatches => ({
     bytes: records.subarray(from, at),
@@ -63,6 +64,7 @@ export function scanBatches(records: Uint8Array, offset: number, verifiesChecksu
     hasHoles,
     lastGap,
     unconfirmedAt,
+    lastBaseOffset,
     lastBytes,
     followingOffset: -1,
     defect: text === undefined ? undefined : { kind, text }
@@ -88,6 +90,7 @@ export function scanBatches(records: Uint8Array, offset: number, verifiesChecksu
       hasHoles ||= first > nextOffset || recordCount(records, at) < next - first
       if (first > nextOffset) lastGap = { offset: nextOffset, endOffset: first }
       nextOffset = next
+      lastBaseOffset = first
       lastBytes = size
       lastEpoch = partitionLeaderEpoch(records, at)
     }

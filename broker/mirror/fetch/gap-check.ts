@@ -7,12 +7,14 @@ import type { FetchedBatches } from './fetched-batches.ts'
 
 type ReadBatch = (offset: number, maxBytes: number) => Promise<FetchedBatches>
 
+type LastBatch = Pick<FetchedBatches, 'lastBaseOffset' | 'lastBytes' | 'followingOffset'>
+
 export class GapCheck {
   /** What is known about the source's batch with which the copy ends. */
-  #last: Pick<FetchedBatches, 'lastBytes' | 'followingOffset'> | undefined
+  #last: LastBatch | undefined
 
-  follow({ followingOffset, lastBytes }: Pick<FetchedBatches, 'lastBytes' | 'followingOffset'>): void {
-    this.#last = { followingOffset, lastBytes }
+  follow({ followingOffset, lastBaseOffset, lastBytes }: LastBatch): void {
+    this.#last = { followingOffset, lastBaseOffset, lastBytes }
   }
 
   /**
@@ -28,7 +30,9 @@ export class GapCheck {
     const { bytes, lastBytes, unconfirmedAt } = batches
     const first = baseOffset(bytes)
     if (this.#last !== undefined && this.#last.followingOffset !== first && end > sourceStart) {
-      const { defect, followingOffset } = await read(end - 1, this.#last.lastBytes + BATCH_HEADER_BYTES)
+      // Kafka 4 searches by base offsets. If the next one is too low, it finds a batch only at exactly its own.
+      const from = Math.max(this.#last.lastBaseOffset, sourceStart)
+      const { defect, followingOffset } = await read(from, this.#last.lastBytes + BATCH_HEADER_BYTES)
       if (defect !== undefined) return defect.text
       if (followingOffset >= 0 && followingOffset < first) return `a fetch skips to offset ${first}`
     }
@@ -40,7 +44,7 @@ export class GapCheck {
     if (baseOffset(again.bytes) !== first || crcOf(again.bytes) !== crcOf(bytes)) return `wrong base offset ${first}`
     const followingOffset = again.bytes.length > lastBytes ? baseOffset(again.bytes, lastBytes) : again.followingOffset
     // A source that sends only whole batches would not show more in another read.
-    this.#last = followingOffset < 0 ? undefined : { lastBytes, followingOffset }
+    this.#last = followingOffset < 0 ? undefined : { lastBaseOffset: first, lastBytes, followingOffset }
     return undefined
   }
 }

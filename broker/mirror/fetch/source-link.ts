@@ -257,13 +257,14 @@ export class SourceLink implements FetchPosition {
   async #match(batches: FetchedBatches, connection: SourceConnection): Promise<void> {
     const { bytes } = batches
     if (bytes.length === 0) return this.rejectDefect(batches)
-    this.#gaps.follow({ lastBytes: batchBytes(bytes), followingOffset: -1 })
     await this.copy.holes.load()
     if (!this.isCurrent) return
     let result
     try {
       // All partitions of the fetch loop wait for this read. After a download, the next link finds the batch cached.
       const last = (await this.readCopy(this.#end - 1, 1, { waitsForBucket: false })).bytes
+      const known = baseOffset(bytes) < this.#end ? bytes : last
+      this.#gaps.follow({ lastBaseOffset: baseOffset(known), lastBytes: batchBytes(known), followingOffset: -1 })
       result = compareBatches(last, bytes)
       this.#estimateCompleteness(last)
     } catch (error) {

@@ -10,7 +10,7 @@ import type { Received } from '../../../../src/lib/kafka/schema.ts'
 import type { TopicStop } from '../../../../src/lib/metadata/mirror-changes.ts'
 import { NO_SECRETS, type MirrorState, type TopicMirror } from '../../../../src/lib/metadata/mirror.ts'
 import type { MetadataRecord } from '../../../../src/lib/metadata/records.ts'
-import { lastOffset } from '../../../../src/lib/records/batch.ts'
+import { baseOffset as baseOffsetOf, lastOffset } from '../../../../src/lib/records/batch.ts'
 import {
   buildBatch,
   buildControlBatch,
@@ -84,6 +84,8 @@ class ScriptedSource extends FakeKafka {
   throttleTimeMs = 0
   /** If true, a response is a range of the log's bytes, as Kafka's is. Otherwise it has whole batches. */
   slices = false
+  /** If true, the search for a fetch offset goes by base offsets, as that of Kafka 4 does. */
+  searchesBases = false
   sentBytes = 0
   /** Alters the records of each response. */
   alter = (records: Buffer): Buffer => records
@@ -125,6 +127,14 @@ class ScriptedSource extends FakeKafka {
     })
   }
 
+  #search(batches: readonly Uint8Array[], offset: number): number {
+    if (!this.searchesBases) return batches.findIndex((one) => lastOffset(one) >= offset)
+    const next = batches.findIndex((one) => baseOffsetOf(one) >= offset)
+    const previous = (next < 0 ? batches.length : next) - 1
+    if (next >= 0 && baseOffsetOf(batches[next]!) === offset) return next
+    return previous >= 0 && lastOffset(batches[previous]!) >= offset ? previous : next
+  }
+
   #fetch(request: FetchRequest, view: SourceView) {
     const isFull = request.sessionEpoch <= 0
     const sessionId = !isFull ? request.sessionId : this.hasSessions ? ++this.#lastSessionId : 0
@@ -146,7 +156,7 @@ class ScriptedSource extends FakeKafka {
       if (currentLeaderEpoch !== view.epoch) errorCode = ErrorCode.FENCED_LEADER_EPOCH
       if (view.topicId !== SOURCE_TOPIC_ID) errorCode = ErrorCode.UNKNOWN_TOPIC_ID
       const maxBytes = Math.min(room, position.partitionMaxBytes)
-      const first = view.batches.findIndex((one) => lastOffset(one) >= fetchOffset)
+      const first = this.#search(view.batches, fetchOffset)
       const segmentEnd = view.segments?.find((at) => at > first) ?? Infinity
       let bytes = 0
       const batches = view.batches.filter((one, at) => {

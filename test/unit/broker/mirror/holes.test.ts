@@ -24,6 +24,22 @@ describe('a mirror that meets holes', () => {
 
   const tens = (...offsets: number[]) => offsets.map((offset) => batch(offset, 'k=v '.repeat(10).trim()))
 
+  for (const size of [1, 4_000, 60_000]) {
+    it(`stops at a lowered base offset that also hides the end of the batch before it (records of ${size} bytes)`, async () => {
+      const { progress, reelect, source, stops, time, view } = await startFetcher()
+      Object.assign(source, { slices: true, searchesBases: true })
+      // The batch after the damage is smaller than the one before it.
+      const text = (offset: number) => `k=${'v'.repeat(offset < 30 ? size : 1)} `.repeat(10).trim()
+      view.batches = [0, 10, 4, 30, 40].map((offset) => batch(offset, text(offset)))
+      await time.advance(8_000)
+      expect([stops[0]?.code, progress().logEndOffset]).to.deep.equal(['corrupt', 20])
+      view.batches[2] = batch(20, text(20))
+      await reelect()
+      await time.advance(8_000)
+      expect(progress()).to.include({ state: 'copying', logEndOffset: 50 }).and.not.have.property('hole')
+    })
+  }
+
   for (const isNewEpoch of [false, true]) {
     it(`reports a batch that a lowered base offset hides at the start of a segment${isNewEpoch ? ' and of an epoch' : ''}`, async () => {
       const { progress, reelect, time, view } = await startFetcher()
