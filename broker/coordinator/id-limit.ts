@@ -192,7 +192,7 @@ export class IdLimit implements ClientTable {
   }
 }
 
-/** Returns true if an id that has been provisional since `sinceMs` still was at its last use. */
+/** Returns true if an id that has been provisional since `sinceMs` still was at its last use. A clock jump establishes it. */
 export function isProvisional(sinceMs: number | undefined, usedMs: number): boolean {
-  return sinceMs !== undefined && usedMs - sinceMs < ESTABLISHED_MS
+  return sinceMs !== undefined && Math.abs(usedMs - sinceMs) < ESTABLISHED_MS
 }

@@ -119,9 +119,9 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
     return this.#state === 'serving'
   }
 
-  /** Replays the whole log, then starts serving requests. */
-  start(): void {
-    this.#boundary.spawn(this.#load())
+  /** Replays the whole log, then starts serving requests. `readBytes` returns the size of the next read. */
+  start(readBytes: () => number): void {
+    this.#boundary.spawn(this.#load(readBytes))
   }
 
   stop(): void {
@@ -164,7 +164,7 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
 
   // ---- load -------------------------------------------------------------------------------------------------
 
-  async #load(): Promise<void> {
+  async #load(readBytes: () => number): Promise<void> {
     const { clock, logger, topic } = this.#deps
     const { index, leaderEpoch, logStartOffset } = this.#partition
     const startMs = clock.monotonicMs()
@@ -173,7 +173,7 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
     let records = 0
     let isReported = false
     while (this.#state === 'loading' && offset < this.#partition.logEndOffset) {
-      const { bytes, nextOffset } = await this.#partition.read(offset)
+      const { bytes, nextOffset } = await this.#partition.read(offset, readBytes())
       if (nextOffset > offset) {
         records += await (this.#deps.hasFewOverwrites ? this.#replayEach(bytes) : this.#replayAll(bytes))
         offset = nextOffset

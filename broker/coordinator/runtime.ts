@@ -19,6 +19,8 @@ import type { ShardHandle } from './shard-calls.ts'
  */
 const LOAD_WAIT_MS = 500
 const POLL_MS = 5
+/** Shards that load at the same time share `total`, because each holds its last read and an index of its records. */
+const READ_BYTES = { min: 64 * 1024, max: 1024 * 1024, total: 4 * 1024 * 1024 }
 /** The exponential backoff for reloading a failed shard. */
 const RELOAD_BACKOFF = { firstMs: 100, maxMs: 10_000 }
 /** The reload backoff is reset after a shard has run for this long, in ms. */
@@ -65,7 +67,12 @@ export class CoordinatorRuntime<R, S extends Shard<R>> {
     const slot: ShardSlot<R, S> = { partition, running, startedMs, isReload: failures > 0, reload: undefined }
     this.#unload(partition.index)
     this.#slots.set(partition.index, slot)
-    running.start()
+    running.start(() => this.#readBytes())
+  }
+
+  #readBytes(): number {
+    const loading = Math.max(this.#slots.size - this.servingShards().length, 1)
+    return Math.min(Math.max(Math.floor(READ_BYTES.total / loading), READ_BYTES.min), READ_BYTES.max)
   }
 
   #unload(index: number): void {

@@ -89,7 +89,7 @@ export interface CoordinatorLog {
   /** The size of the largest batch that `append` accepts, in bytes. */
   readonly batchBytesMax: number
   /** Reads one or more whole batches starting at `offset`. `bytes` is empty if the log cannot be read. */
-  read(offset: number): Promise<{ readonly bytes: Uint8Array; readonly nextOffset: number }>
+  read(offset: number, maxBytes: number): Promise<{ readonly bytes: Uint8Array; readonly nextOffset: number }>
   /** Appends a batch and returns the new log end offset. */
   append(batch: Uint8Array): Result<number>
   /**

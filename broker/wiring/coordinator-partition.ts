@@ -15,7 +15,6 @@ import {
 } from '../replica/replication/leadership-check.ts'
 import type { Partition } from '../replica/partition.ts'
 
-const READ_BYTES = 1024 * 1024
 /** The timeout for asking another broker for its leader epoch. */
 const EPOCH_TIMEOUT_MS = 500
 const NOT_LEADER = fault('NOT_LEADER_OR_FOLLOWER', 'this broker is no longer the leader of the partition')
@@ -49,9 +48,9 @@ export function createCoordinatorLog(partition: Partition, deps: LeadershipCheck
     get logEndOffset() {
       return log.logEndOffset
     },
-    read: async (offset) => {
+    read: async (offset, maxBytes) => {
       try {
-        return await log.read({ offset, endOffset: log.logEndOffset, maxBytes: READ_BYTES, atLeastOneBatch: true })
+        return await log.read({ offset, endOffset: log.logEndOffset, maxBytes, atLeastOneBatch: true })
       } catch (error) {
         // Return no records for a corrupt range. The coordinator retries the read until the range has been repaired.
         if (error instanceof CorruptRangeError) return { bytes: new Uint8Array(0), nextOffset: offset }

@@ -170,6 +170,19 @@ describe('coordinator runtime', () => {
   }
 
   describe('when this broker becomes the leader of a partition', () => {
+    it('reads less at a time while many partitions are loading', async () => {
+      let bytes = 0
+      for (let index = 0; index < 50; index++) {
+        const read = (_offset: number, maxBytes = Infinity) => {
+          bytes += maxBytes
+          return Promise.resolve({ bytes: batchOf(['a']), nextOffset: 1 })
+        }
+        runtime.lead(Object.assign(new TestPartition(['a']), { index, read }))
+      }
+      await time.settle()
+      expect(bytes).to.be.within(4 * 2 ** 20, 16 * 2 ** 20)
+    })
+
     it('replays the log before serving requests', async () => {
       expect(found()).to.equal('COORDINATOR_LOAD_IN_PROGRESS')
       const loading = lead(new TestPartition(['a', 'b'], ['c']))
