@@ -202,7 +202,7 @@ module.exports = {
     only(
       'controller/service/',
       'controller/[^/]+[.]ts$',
-      'controller/(balancing|failover|history|quorum)/',
+      'controller/(balancing|failover|history|quorum|time)/',
       'controller/state/commands[.]ts$',
       ports,
       keys,
@@ -212,7 +212,7 @@ module.exports = {
       'controller/',
       ports,
       checksum,
-      'src/lib/(access|base|storage|metadata|authentication|rpc|config|observe|os|node)/'
+      'src/lib/(access|base|storage|metadata|authentication|rpc|config|observe|os|node|time)/'
     ),
 
     only('broker/log/', ports, 'src/lib/(base|records|storage)/'),
@@ -220,7 +220,7 @@ module.exports = {
       'broker/cluster/',
       'broker/coordinator/coordinator-location[.]ts$',
       ports,
-      'src/lib/(access|base|metadata|rpc)/'
+      'src/lib/(access|base|metadata|rpc|time)/'
     ),
     only(
       'broker/replica/',
@@ -293,7 +293,7 @@ module.exports = {
       'src/client/schema/(import/|(builtin-registry|external-registry|registry-types)[.]ts$)',
       'src/web/console/gateway/',
       ports,
-      'src/lib/(access|archive|base|storage|records|metadata|authentication|rpc|kafka|kafka-client|config|observe|os|node)/'
+      'src/lib/(access|archive|base|storage|records|metadata|authentication|rpc|kafka|kafka-client|config|observe|os|node|time)/'
     ),
     {
       name: 'only-entry-points-import-src-node',
