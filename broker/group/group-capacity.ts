@@ -77,7 +77,7 @@ export class GroupCapacity implements GroupLimits, LimitedShard {
   }
 
   *evictable(): Iterable<EvictableId> {
-    const nowMs = this.#deps.context.clock.wallMs()
+    const nowMs = this.#deps.context.clock.agreedMs() ?? 0
     for (const group of this.#deps.groups().all) {
       const found = this.#asEvictable(group, nowMs)
       if (found !== undefined) yield found
@@ -87,7 +87,7 @@ export class GroupCapacity implements GroupLimits, LimitedShard {
   evict(id: string): boolean {
     const { context, offsets } = this.#deps
     const group = this.#deps.groups().get(id)
-    if (group === undefined || this.#asEvictable(group, context.clock.wallMs()) === undefined) return false
+    if (group === undefined || this.#asEvictable(group, context.clock.agreedMs() ?? 0) === undefined) return false
     const lost = offsets.of(id)
     const records = [...lost.map((one) => offsetTombstone(id, one)), ...group.tombstones()]
     if (records.length > 0) {

@@ -158,18 +158,18 @@ export class TransactionIds implements LimitedShard {
   /** The range ends when the evicted ids would have expired anyway. */
   #evictedRange(): TransactionState | undefined {
     const range = this.#evicted
-    return range !== null && this.#context.clock.wallMs() - range.lastUpdateMs <= this.#expirationMs()
+    return range !== null && (this.#context.clock.agreedMs() ?? 0) - range.lastUpdateMs <= this.#expirationMs()
       ? range
       : undefined
   }
 
   #evictionTest(): (entry: TransactionEntry) => boolean {
     const { clock } = this.#context
-    const [wallMs, monotonicMs] = [clock.wallMs(), clock.monotonicMs()]
+    const [agreedMs, monotonicMs] = [clock.agreedMs() ?? 0, clock.monotonicMs()]
     return ({ requestedMs, state }) =>
       isProvisional(state.provisionalSinceMs, state.lastUpdateMs) &&
       !isOpen(state) &&
-      Math.min(wallMs - state.lastUpdateMs, monotonicMs - requestedMs) >= IDLE_MS_MIN
+      Math.min(agreedMs - state.lastUpdateMs, monotonicMs - requestedMs) >= IDLE_MS_MIN
   }
 }
 

@@ -88,7 +88,7 @@ export class MirroredOffsets {
     if (completed.atMs - (seen?.atMs ?? this.#loadedMs) >= retentionMs) return true
     const { context } = this.#deps
     if (committed.isCopied !== true || !supports(context.image(), 'renewedCopies')) return false
-    const completedWallMs = context.clock.wallMs() - (context.clock.monotonicMs() - completed.atMs)
+    const completedWallMs = (context.clock.agreedMs() ?? 0) - (context.clock.monotonicMs() - completed.atMs)
     return completedWallMs - committed.commitTimestamp >= retentionMs * (1 + RENEWAL_PART)
   }
 

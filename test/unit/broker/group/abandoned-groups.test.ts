@@ -122,6 +122,14 @@ describe('abandoned groups', () => {
     expect(await commit('new')).to.equal(FULL)
   })
 
+  it('stay until the cluster has agreed on the time', async () => {
+    await crowd()
+    for (const id of ['a', 'b']) await commit(id)
+    Object.assign(fixture.time, { agreedMs: () => undefined })
+    await fixture.time.advance(MINUTE_MS)
+    expect(await commit('c')).to.equal(FULL)
+  })
+
   it('stay if their tombstones cannot be written', async () => {
     await crowd()
     for (const id of ['a', 'b']) await commit(id)
