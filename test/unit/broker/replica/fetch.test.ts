@@ -9,6 +9,7 @@ import { errorName } from '../../../../src/lib/base/error-code.ts'
 import { ANONYMOUS } from '../../../../src/lib/base/principal.ts'
 import { baseOffset, batchBytes, lastOffset } from '../../../../src/lib/records/batch.ts'
 import { buildControlBatch } from '../../../../src/lib/records/builder.ts'
+import { emptiedBatch } from '../../../../src/lib/records/filter-batch.ts'
 import type { MetadataRecord } from '../../../../src/lib/metadata/records.ts'
 import { batch } from '../log/samples.ts'
 import { fakeData, type FakeData } from '../../../support/fake-ports.ts'
@@ -446,5 +447,19 @@ describe('a replica that is truncating its log', () => {
     expect([log.lastStableOffset, log.highWatermark]).to.deep.equal([0, 1])
     const { outcomes } = await reading.fetch([{ offset: 0 }], { isolation: 'committed' })
     expect(errorName(outcomes[0]!.fault?.code ?? 0)).to.equal('OFFSET_NOT_AVAILABLE')
+  })
+})
+
+describe('a fetch that begins at batches that compaction has emptied', () => {
+  it('waits for a record, and returns it whatever the size limit', async () => {
+    const fixture = await new FetchFixture().start()
+    for (let count = 0; count < 3; count++) fixture.partition().leader!.append(emptiedBatch(batch(0), 0))
+    await fixture.committed()
+    expect((await fixture.fetch([{}])).afterMs).to.equal(WAIT_MS)
+    fixture.append(1, 10)
+    await fixture.committed()
+    const { outcomes } = await fixture.fetch([{ maxBytes: 1 }])
+    expect(outcomes[0]!.nextOffset).to.equal(fixture.partition().log.logEndOffset)
+    await fixture.broker.stop()
   })
 })
