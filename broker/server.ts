@@ -48,7 +48,7 @@ import { VotersFile } from './wiring/voters-file.ts'
 import { createReplication, type Replication } from './wiring/replication.ts'
 import { sampleBrokerMetrics } from './wiring/sampled-metrics.ts'
 import { createSecurity, type Security } from './wiring/security.ts'
-import { createMemoryBudget } from './wiring/memory.ts'
+import { createMemoryBudget, type MemoryOptions } from './wiring/memory.ts'
 
 const CLOSE_GRACE_MS = 500
 /** How long a broker that has lost its data directory waits for the controller to fence it. */
@@ -87,7 +87,7 @@ export interface RunningBroker {
   close(): Promise<void>
 }
 
-export interface BrokerOptions {
+export interface BrokerOptions extends MemoryOptions {
   /** Returns the controller addresses, for tests that learn the ports after startup. Default: `config.controllers`. */
   readonly controllers?: () => readonly NodeAddress[]
   /** The host:port to advertise for /metrics and /health. Empty if there is no HTTP endpoint. */
@@ -102,10 +102,6 @@ export interface BrokerOptions {
   readonly validate?: ValidateBatch
   /** Searches very large batches by timestamp. By default, this runs on the event loop. */
   readonly search?: SearchBatches | undefined
-  /** The memory that the process may use, from which the default budget is derived. Default: unlimited. */
-  readonly memoryLimitBytes?: number
-  /** The limit of the JavaScript heap. Default: unlimited. */
-  readonly heapLimitBytes?: number
   /** The number of brokers that share this host's memory, volume and rate limits. Default: 1. */
   readonly processes?: number | undefined
   /** Called before the broker exits because the controller has permanently rejected it. */

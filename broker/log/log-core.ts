@@ -34,6 +34,7 @@ export interface PartitionLogDependencies
   readonly flusher: Pick<JournalFlusher, 'request'>
   readonly quarantine: LoadDependencies['quarantine']
   readonly tailBudget: TailBudget
+  readonly producerTable?: LoadDependencies['producerTable']
   readonly remote?: {
     readonly openRemote: OpenRemoteRecords | undefined
     readonly checkRemote?: CheckRemote

@@ -34,6 +34,7 @@ import { LogScrubber, type ScrubSettings } from './repair/log-scrubber.ts'
 import { LogMaintenance } from './log-maintenance.ts'
 import type { PartitionLogDependencies } from './log-core.ts'
 import { PartitionLog } from './partition-log.ts'
+import type { ProducerTable } from './producer/producer-table.ts'
 import { Quarantine, type QuarantineLimits } from './quarantine/quarantine.ts'
 import { RetainedLogs } from './retained-logs.ts'
 import type { SegmentCleaning } from './compaction/segment-cleaner.ts'
@@ -65,6 +66,8 @@ export interface LogManagerOptions {
   /** The maximum size of the journal, or 0 for no journal (log.journal.bytes). */
   readonly journalBytes: number
   readonly tailCacheBytes: number
+  /** Bounds the producers of all logs together. Default: only each log's own limit applies. */
+  readonly producerTable?: ProducerTable
   readonly checkpointIntervalMs: number
   readonly retentionCheckIntervalMs: number
   /** The free space below which produce requests are rejected, or -1 for automatic (log.min.free.bytes). */
@@ -436,6 +439,7 @@ export class LogManager {
       epochJournal: this.#opened.epochJournal,
       quarantine: this.#quarantine,
       tailBudget: this.tailBudget,
+      producerTable: this.#options.producerTable,
       remote: this,
       holdSources: {
         refresh: (cleanup, end) =>

@@ -23,8 +23,8 @@ export class LogProducers {
 
   /** False only if no producer has a marker or a copied transaction here, apart from those that have expired. */
   get mayHaveMarkers(): boolean {
-    const { evictedUntilMs, hasMarkers, isComplete } = this.#core.producers
-    return hasMarkers || !isComplete || evictedUntilMs > -Infinity
+    const { hasMarkers, isComplete } = this.#core.producers
+    return hasMarkers || !isComplete
   }
 
   get active(): readonly ActiveProducer[] {
@@ -46,11 +46,11 @@ export class LogProducers {
   }
 
   /** See `ProducerState.evictedUntilMs`. */
-  get evictedUntilMs(): number {
-    return this.#core.producers.evictedUntilMs
+  evictedUntilMs(id: number, epoch: number): number {
+    return this.#core.producers.evictedUntilMs(id, epoch)
   }
 
-  /** Returns the state of a producer, or undefined if it has never written to this log or its state has expired. */
+  /** Returns the state of a producer, or undefined if it has never written to this log or has expired or been evicted. */
   find(id: number): ProducerView | undefined {
     return this.#core.producers.find(id)
   }
@@ -71,7 +71,7 @@ export class LogProducers {
   /** True if the log is empty and knows no producer of the batches before its start, as is the case after a reset. */
   get needsSnapshot(): boolean {
     const core = this.#core
-    return core.logEndOffset > 0 && core.segments.isEmpty && core.producers.count === 0
+    return core.logEndOffset > 0 && core.segments.isEmpty && core.producers.isEmpty
   }
 
   /** See `ProducerState.snapshotBefore`. */

@@ -206,7 +206,10 @@ export class PartitionLog {
       )
     }
     const stamped = core.config.messageTimestampType === 'LogAppendTime'
-    const checked = core.producers.check(batch, 0, core.deps.clock.wallMs(), origin === 'publish')
+    const checked = core.producers.check(batch, 0, core.deps.clock.wallMs(), {
+      isPublished: origin === 'publish',
+      isStamped: stamped
+    })
     if (!checked.ok) return checked
     const duplicate = checked.value
     if (duplicate !== undefined) {
@@ -433,6 +436,7 @@ export class PartitionLog {
     core.closing ??= core.exclusive.run(async () => {
       const isClean = await finish()
       core.tail.clear()
+      core.producers.release()
       await core.segments.close()
       return isClean
     })

@@ -37,6 +37,7 @@ import { sweepClosedLog } from './leftover-sweep.ts'
 import type { LogConfig } from './log-config.ts'
 import { recoverProducers } from './producer/producer-recovery.ts'
 import { ProducerState } from './producer/producer-state.ts'
+import type { ProducerTable } from './producer/producer-table.ts'
 import { removeSnapshots, snapshotOffsets } from './producer/producer-snapshots.ts'
 import { fileBytes } from './quarantine/file-copy.ts'
 import type { Quarantine } from './quarantine/quarantine.ts'
@@ -58,6 +59,7 @@ export interface LoadDependencies {
   readonly disk: Disk
   readonly files: FilePool
   readonly epochJournal: EpochJournal
+  readonly producerTable?: ProducerTable | undefined
   readonly quarantine: Pick<Quarantine, 'keep'>
   readonly clock: Clock
   readonly logger: Logger
@@ -196,7 +198,7 @@ export async function createLog(deps: LoadDependencies, config: LogConfig): Prom
   return {
     segments: [segment],
     epochs: new LeaderEpochs(),
-    producers: new ProducerState(),
+    producers: new ProducerState(deps),
     logStartOffset: 0,
     highWatermark: 0,
     cleanedOffset: -1,
@@ -215,7 +217,7 @@ export function loadLogFromSummary(
   summary: LogSummary
 ): LoadedLog | undefined {
   const { cleanedOffset, highWatermark, logStartOffset, purgedOffset, recoveryPoint: end } = offsets
-  const producers = new ProducerState()
+  const producers = new ProducerState(deps)
   if (
     summary.segments.at(-1)?.nextOffset !== end ||
     localStartOf(offsets) < summary.segments[0]!.baseOffset ||
@@ -224,7 +226,10 @@ export function loadLogFromSummary(
   )
     return undefined
   // Only a replay can find the transactions whose markers are beyond the high watermark (see `reloadProducers`).
-  if (highWatermark < end && producers.hasMarkers) return undefined
+  if (highWatermark < end && producers.hasMarkers) {
+    producers.release()
+    return undefined
+  }
   producers.snapshotOffset = end
   if (offsets.snapshotOffset === end) producers.snapshotChecksum = offsets.snapshotChecksum
   for (const aborted of decodeAborted(summary.aborted).entries) producers.aborted.add(aborted)

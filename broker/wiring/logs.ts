@@ -6,6 +6,7 @@ import type { Ports } from '../../src/lib/ports.ts'
 import { idleBuffers } from '../log/buffer-pool.ts'
 import type { SegmentCleaning } from '../log/compaction/segment-cleaner.ts'
 import { LogManager } from '../log/log-manager.ts'
+import { ProducerTable } from '../log/producer/producer-table.ts'
 import type { MemoryBudget } from '../../src/lib/base/memory/memory-budget.ts'
 import { tailCacheBytes } from './memory.ts'
 import type { SearchBatches } from '../log/segment/timestamp-search.ts'
@@ -50,6 +51,8 @@ function openLogManager(
   memory: MemoryBudget
 ): Promise<LogManager> {
   const config = live.values
+  const producerTable = new ProducerTable(memory.tables)
+  memory.tables.add('producers', producerTable)
   return LogManager.open({
     dir: config['data.dir'],
     nodeId: config['node.id'],
@@ -64,6 +67,7 @@ function openLogManager(
     get flushConcurrency() {
       return config['log.flush.concurrency']
     },
+    producerTable,
     journalBytes: config['log.journal.bytes'],
     get tailCacheBytes() {
       return tailCacheBytes(config, memory, live.processes)

@@ -15,6 +15,15 @@ const HEAP_RESERVED_BYTES = 48 * MIB
 const TABLE_HEAP_BYTES_MIN = 4 * MIB
 const LOG_INTERVAL_MS = 1_000
 
+export interface MemoryOptions {
+  /** The memory that the process may use, from which the default budget is derived. Default: unlimited. */
+  readonly memoryLimitBytes?: number
+  /** The limit of the JavaScript heap. Default: unlimited. */
+  readonly heapLimitBytes?: number
+  /** See `TableMemory.limitBytes`. */
+  readonly tableLimitBytes?: TableMemory['limitBytes']
+}
+
 /** `configured` is memory.budget.bytes, and `limitBytes` is the usable memory. `processes` brokers share both. */
 export function budgetBytes(configured: number, limitBytes = Infinity, processes = 1): number {
   const bytes = configured < 0 ? Math.min(limitBytes / 2 / processes, DEFAULT_BYTES_MAX) : configured / processes
@@ -43,11 +52,11 @@ export function tailCacheBytes(
 export function createMemoryBudget(
   { processes, values: config }: LiveConfig<typeof BROKER_KEYS>,
   { clock, logger, metrics, timers }: Ports,
-  { heapLimitBytes, memoryLimitBytes }: { readonly heapLimitBytes?: number; readonly memoryLimitBytes?: number }
+  { heapLimitBytes, memoryLimitBytes, tableLimitBytes }: MemoryOptions
 ): MemoryBudget {
   const bytes = budgetBytes(config['memory.budget.bytes'], memoryLimitBytes, processes)
   const hasBucket = config['remote.storage.url'] !== ''
-  const forTables = tableMemory(memoryLimitBytes, heapLimitBytes, processes)
+  const forTables = { ...tableMemory(memoryLimitBytes, heapLimitBytes, processes), limitBytes: tableLimitBytes }
   let loggedMs = -Infinity
   const onEvicted = (peer: string) => {
     metrics.count('weir_memory_evictions_total')

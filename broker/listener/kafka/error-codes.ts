@@ -104,6 +104,9 @@ const RULES: readonly TranslationRule[] = [
   // After an internal error, the batch may or may not have been written. REQUEST_TIMED_OUT is the only code that every
   // client treats as an unknown outcome and retries.
   { apis: [produce], errors: ['UNKNOWN_SERVER_ERROR'], sentAs: 'REQUEST_TIMED_OUT' },
+  // The batch of an evicted producer may already be in the log. On UNKNOWN_PRODUCER_ID, Java and franz-go would resend
+  // it in a new epoch, and librdkafka would fail for good. With this code, all three fail the batch and continue.
+  { apis: [produce], errors: ['UNKNOWN_PRODUCER_ID'], sentAs: 'UNKNOWN_SERVER_ERROR' },
   // On UNKNOWN_SERVER_ERROR, librdkafka would reset the consumer's offset according to auto.offset.reset.
   { apis: [listOffsets], errors: ['UNKNOWN_SERVER_ERROR'], sentAs: 'LEADER_NOT_AVAILABLE' },
   // Neither kafkajs nor the Java client (versions 2.8 to 3.3.1) retries InitProducerId after these errors.

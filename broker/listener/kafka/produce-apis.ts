@@ -84,6 +84,7 @@ export function produceHandler(deps: ProduceDependencies): ApiHandler {
           {
             principal: client.principal,
             clientId: client.clientId,
+            isKafka: true,
             acks: request.acks,
             timeoutMs,
             partitions,

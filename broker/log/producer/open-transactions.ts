@@ -6,6 +6,12 @@ export class OpenTransactions {
   readonly #open = new Map<number, number>()
   /** Completed transactions whose markers are not yet known to be replicated, in marker order. */
   #ended: { readonly firstOffset: number; readonly markerOffset: number }[] = []
+  #total: { openTransactions: number }
+
+  /** `total` counts the open transactions of all partitions. */
+  constructor(total = { openTransactions: 0 }) {
+    this.#total = total
+  }
 
   /** The first offset of the oldest open transaction, or Infinity if no transaction is open. */
   get firstOffset(): number {
@@ -24,7 +30,9 @@ export class OpenTransactions {
 
   /** Opens a transaction unless the producer already has one. Must be called in offset order. */
   begin(producerId: number, firstOffset: number): void {
-    if (!this.#open.has(producerId)) this.#open.set(producerId, firstOffset)
+    if (this.#open.has(producerId)) return
+    this.#open.set(producerId, firstOffset)
+    this.#total.openTransactions++
   }
 
   /** Completes a transaction and returns its first offset, or undefined if it wrote no records to this partition. */
@@ -32,6 +40,7 @@ export class OpenTransactions {
     const firstOffset = this.firstOffsetOf(producerId)
     if (firstOffset === undefined) return undefined
     this.#open.delete(producerId)
+    this.#total.openTransactions--
     this.#ended.push({ firstOffset, markerOffset })
     return firstOffset
   }
@@ -46,7 +55,14 @@ export class OpenTransactions {
     return stable
   }
 
+  /** Stops counting toward the total. */
+  release(): void {
+    this.#total.openTransactions -= this.#open.size
+    this.#total = { openTransactions: this.#open.size }
+  }
+
   clear(): void {
+    this.#total.openTransactions -= this.#open.size
     this.#open.clear()
     this.#ended = []
   }

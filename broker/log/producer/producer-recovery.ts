@@ -7,7 +7,7 @@ import type { ProducerChecksums, ReplicaRecord } from '../../../src/lib/storage/
 import { CorruptRangeError, type CorruptRange } from '../segment/corruption.ts'
 import { markProducersLost } from './lost-producers.ts'
 import { loadSnapshot, removeSnapshots, saveProducers, type SnapshotDependencies } from './producer-snapshots.ts'
-import { ProducerState } from './producer-state.ts'
+import { ProducerState, type ProducerStateOptions } from './producer-state.ts'
 import type { Segment } from '../segment/segment.ts'
 
 const REPLAY_BYTES = 1024 * 1024
@@ -28,22 +28,27 @@ interface ReplayedLog {
  * parameter lists the files in the log's directory.
  */
 export async function recoverProducers(
-  deps: SnapshotDependencies,
+  deps: SnapshotDependencies & ProducerStateOptions,
   log: ReplayedLog & Pick<ProducerState, 'firstLocalEpoch'>,
   names: readonly string[],
   stored: ReplicaRecord
 ): Promise<ProducerState> {
-  const producers = new ProducerState()
+  const producers = new ProducerState(deps)
   producers.firstLocalEpoch = log.firstLocalEpoch
   producers.lacksDeletedBatches = names.includes(LOST_PRODUCERS_FILE)
   const active = log.segments.at(-1)!
-  const snapshots = await loadAborted(deps, producers, log, names, stored)
-  // A crash right after a segment roll can leave the sealed segment without its snapshot and transaction index. No
-  // later flush would write them, so write them now.
-  await reloadProducers(deps, { stored, ...log, snapshots }, producers, async (segment) => {
-    if (segment === active || segment.nextOffset <= producers.snapshotOffset || !producers.isComplete) return
-    await saveProducers(deps, producers, { base: segment.baseOffset, end: segment.nextOffset }, producers.snapshot())
-  })
+  try {
+    const snapshots = await loadAborted(deps, producers, log, names, stored)
+    // A crash right after a segment roll can leave the sealed segment without its snapshot and transaction index. No
+    // later flush would write them, so write them now.
+    await reloadProducers(deps, { stored, ...log, snapshots }, producers, async (segment) => {
+      if (segment === active || segment.nextOffset <= producers.snapshotOffset || !producers.isComplete) return
+      await saveProducers(deps, producers, { base: segment.baseOffset, end: segment.nextOffset }, producers.snapshot())
+    })
+  } catch (error) {
+    producers.release()
+    throw error
+  }
   return producers
 }
 
@@ -80,7 +85,7 @@ async function loadAborted(
 
 /**
  * Rebuilds the producer state at the log end from the newest readable snapshot and the batches after it. The current
- * time is used as every producer's last activity, because batch timestamps come from clients and can be arbitrary.
+ * time is used as the last activity in those batches, because batch timestamps come from clients and can be arbitrary.
  */
 export async function reloadProducers(
   deps: SnapshotDependencies,

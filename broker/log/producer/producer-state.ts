@@ -1,6 +1,6 @@
 // The idempotent producer state of one partition (KIP-98). It holds the latest batches of each producer, which are used
 // to detect retries, and the open transactions. The state is derived from the log by calling `update` for every
-// appended or replayed batch in offset order.
+// appended or replayed batch in offset order. Which producers it has evicted differs between replicas.
 //
 // The batches that a mirror has copied carry the producer ids of another cluster, which this cluster assigns too. Only
 // their transactions are tracked. No check ever sees their sequence numbers or epochs.
@@ -9,6 +9,8 @@ import { err, ok, type Err, type Result } from '../../../src/lib/base/error-code
 import {
   baseOffset,
   baseSequence,
+  baseTimestamp,
+  deleteHorizonMs,
   isControl,
   isTransactional,
   lastOffset,
@@ -17,7 +19,8 @@ import {
   partitionLeaderEpoch,
   producerEpoch,
   producerId,
-  sequenceAfter
+  sequenceAfter,
+  timestampType
 } from '../../../src/lib/records/batch.ts'
 import {
   COPIED_COORDINATOR_EPOCH,
@@ -25,21 +28,26 @@ import {
   NO_COORDINATOR_EPOCH,
   type Marker
 } from '../../../src/lib/records/record.ts'
-import { decodeProducers, encodeProducers, type ProducerEntry } from '../../../src/lib/storage/producer-snapshot.ts'
+import {
+  activityNote,
+  decodeProducers,
+  encodeProducers,
+  rangeNotes,
+  readNotes,
+  type EvictedRange,
+  type ProducerActivity,
+  type ProducerEntry
+} from '../../../src/lib/storage/producer-snapshot.ts'
 import type { ProducerChecksums } from '../../../src/lib/storage/replica-state.ts'
 import { AbortedTransactions } from './aborted-transactions.ts'
+import { AwaitedBatches } from './awaited-batches.ts'
+import { EvictedProducers } from './evicted-producers.ts'
 import { OpenTransactions } from './open-transactions.ts'
 import { familyOf, isDerived, isLaterGeneration } from './producer-generations.ts'
+import { PRODUCERS_MAX, roundSize, type IdleProducer, type ProducerTable, type TableMember } from './producer-table.ts'
+import { TrackedProducer, type StoredBatch } from './tracked-producer.ts'
 
-/** The number of batches remembered per producer. It equals the maximum number that a producer may have in flight. */
-export const PRODUCER_WINDOW = 5
-export const PRODUCERS_MAX = 50_000
-/** How long to wait for a client to retry a rejected batch. */
-const AWAITED_MS = 10_000
-const AWAITED_MAX = 1_000
-
-/** Snapshots of format version 1 may contain a placeholder entry with this epoch, which is ignored. */
-const NO_PRODUCER_EPOCH = -1
+const AHEAD_SECONDS_MAX = 2 ** 31 - 1
 
 /** A batch that has already been appended to the log. */
 export interface DuplicateBatch {
@@ -66,46 +74,40 @@ export interface ActiveProducer {
   readonly currentTxnStartOffset: number
 }
 
-interface StoredBatch {
-  readonly lastSequence: number
-  readonly lastOffset: number
-  /** The number of records minus one. It is the delta for both offsets and sequence numbers. */
-  readonly offsetDelta: number
-  readonly timestamp: number
-}
-
 /** The part of a producer's state that is visible outside this module. */
 export type ProducerView = Readonly<Pick<TrackedProducer, 'epoch' | 'coordinatorEpoch'>>
 
-interface TrackedProducer {
-  epoch: number
-  /** The latest batches written in `epoch`, oldest first. Empty after a marker that bumps the epoch. */
-  batches: StoredBatch[]
-  lastSeenMs: number
-  coordinatorEpoch: number
+export interface ProducerStateOptions {
+  /** The table that counts these producers, and evicts them. Default: none. */
+  readonly producerTable?: ProducerTable | undefined
+  readonly topic?: string
+  /** The limit for this partition, at least 1. */
+  readonly maxProducers?: number
 }
 
-/**
- * Identifies a batch that a producer is expected to resend. It was the producer's first batch, and it was rejected with
- * a retriable error.
- */
-interface AwaitedBatch {
-  readonly epoch: number
-  readonly sequence: number
-  readonly untilMs: number
+/** How the log that a batch is checked for treats it. */
+export interface CheckOptions {
+  /** True for `Records.Publish`, whose epochs start at any sequence number, and which checks for eviction itself. */
+  readonly isPublished?: boolean
+  /** True if the log replaces the timestamps of batches with their append times. */
+  readonly isStamped?: boolean
 }
 
-export class ProducerState {
+export class ProducerState implements TableMember {
+  readonly topic: string
   readonly #maxProducers: number
+  #table: ProducerTable | undefined
+  /** The sum of `TrackedProducer.bytes`. */
+  #bytes = 0
   /** The known producers, keyed by id and ordered from least to most recently active. */
   readonly #producers = new Map<number, TrackedProducer>()
   /** The last entry of `#producers`, unless it has been removed. */
   #newest: TrackedProducer | undefined
-  /** The batch that each new producer is expected to resend after a retriable error, keyed by producer id. */
-  #awaited: Map<number, AwaitedBatch> | undefined
+  #awaited: AwaitedBatches | undefined
+  #evicted: EvictedProducers | undefined
   /** The latest of the derived ids in `#producers`, keyed by family. See producer-generations.ts. */
   #latestGenerations: Map<number, number> | undefined
-  readonly transactions = new OpenTransactions()
+  readonly transactions: OpenTransactions
   readonly aborted = new AbortedTransactions()
   /** See `CopyConfig.firstLocalEpoch`. It is 0 if no batch is a copy. */
   firstLocalEpoch = 0
@@ -120,9 +122,28 @@ export class ProducerState {
   /** Transaction outcomes are unknown from this offset onward, because a replay skipped corrupt batches. */
   #unknownFrom: number | undefined
 
-  /** When there are more than `maxProducers` (at least 1) producers, the least recently active one is evicted. */
-  constructor(maxProducers = PRODUCERS_MAX) {
+  constructor({ maxProducers = PRODUCERS_MAX, producerTable, topic = '' }: ProducerStateOptions = {}) {
+    this.topic = topic
     this.#maxProducers = maxProducers
+    this.#table = producerTable
+    this.transactions = new OpenTransactions(producerTable)
+  }
+
+  /** Leaves the broker's table, because the log is closed. The state can still be read. */
+  release(): void {
+    this.#awaited?.expire(Infinity)
+    this.transactions.release()
+    this.#table?.remove(this, this.#bytes)
+    this.#table = undefined
+  }
+
+  /** True if the state knows no producer, not even an evicted one. */
+  get isEmpty(): boolean {
+    return this.count === 0 && this.#ranges.length === 0
+  }
+
+  get #ranges(): readonly EvictedRange[] {
+    return this.#evicted?.ranges ?? []
   }
 
   get count(): number {
@@ -134,11 +155,14 @@ export class ProducerState {
     return this.#unknownFrom === undefined
   }
 
-  /** The time at which the least recently active producer was last seen, or Infinity if none can expire. */
+  /** The earliest time that `expire` compares with its argument, or Infinity if nothing can expire. */
   get oldestSeenMs(): number {
-    if (this.#keepsLast) return Infinity
-    const [oldest] = this.#producers.values()
-    return oldest?.lastSeenMs ?? Infinity
+    const [oldest] = this.#keepsLast ? [] : this.#producers.values()
+    return Math.min(
+      oldest?.lastSeenMs ?? Infinity,
+      this.#awaited?.firstUntilMs ?? Infinity,
+      ...this.#ranges.map(({ lastSeenMs }) => lastSeenMs)
+    )
   }
 
   /** One producer of a mirrored log never expires, so that backups know that it may have part of a transaction. */
@@ -147,14 +171,12 @@ export class ProducerState {
   }
 
   /**
-   * Producers that were last seen at or before this time may have been evicted rather than expired. The time is derived
-   * from the state, so a new leader knows it too.
+   * If the producer may have been evicted in `epoch` or a later one, returns a time by which it was last seen. Otherwise
+   * returns -Infinity.
    */
-  get evictedUntilMs(): number {
-    if (this.#producers.size < this.#maxProducers) return -Infinity
-    // A transaction postpones eviction, so only a producer without one shows how far eviction has come.
-    for (const [id, { lastSeenMs }] of this.#producers) if (!this.transactions.has(id)) return lastSeenMs
-    return Infinity
+  evictedUntilMs(id: number, epoch: number): number {
+    const range = this.#evicted?.find(id)
+    return range !== undefined && epoch <= range.epoch ? range.lastSeenMs : -Infinity
   }
 
   /** Notes that a replay skipped corrupt batches starting at `offset`. */
@@ -168,23 +190,22 @@ export class ProducerState {
     return this.#unknownFrom !== undefined && this.hasMarkers ? Math.min(stable, this.#unknownFrom) : stable
   }
 
-  /** True if the log contains a transaction marker of a known producer, or a copied transaction. */
+  /** True if the log contains a transaction marker of a known or evicted producer, or a copied transaction. */
   get hasMarkers(): boolean {
     for (const producer of this.#producers.values()) if (producer.coordinatorEpoch !== NO_COORDINATOR_EPOCH) return true
-    return false
+    return this.#ranges.some(({ hasMarkers }) => hasMarkers)
   }
 
   /** The known producers, ordered from least to most recently active. */
   get active(): readonly ActiveProducer[] {
     const listed = [...this.#producers].filter(([id, producer]) => !isCopied(producer) || this.transactions.has(id))
-    return listed.map(([id, { epoch, batches, coordinatorEpoch, lastSeenMs }]) => {
-      const newest = batches.at(-1)
+    return listed.map(([id, { epoch, coordinatorEpoch, hasBatches, lastSeenMs, lastSequence, timestamp }]) => {
       const endsWithMarker = coordinatorEpoch !== NO_COORDINATOR_EPOCH && !this.transactions.has(id)
       return {
         producerId: id,
         producerEpoch: epoch,
-        lastSequence: newest?.lastSequence ?? -1,
-        lastTimestamp: newest === undefined || endsWithMarker ? lastSeenMs : newest.timestamp,
+        lastSequence,
+        lastTimestamp: !hasBatches || endsWithMarker ? lastSeenMs : timestamp,
         coordinatorEpoch: Math.max(coordinatorEpoch, NO_COORDINATOR_EPOCH),
         currentTxnStartOffset: this.transactions.firstOffsetOf(id) ?? -1
       }
@@ -227,7 +248,7 @@ export class ProducerState {
    * log, such an epoch appears only in a transaction marker.
    */
   get markerEpochs(): ReadonlyMap<number, number> {
-    const marked = [...this.#producers].filter(([, producer]) => producer.batches.length === 0 && !isCopied(producer))
+    const marked = [...this.#producers].filter(([, producer]) => !producer.hasBatches && !isCopied(producer))
     return new Map(marked.map(([id, { epoch }]) => [id, epoch]))
   }
 
@@ -241,9 +262,9 @@ export class ProducerState {
    * producer's state may have expired, and some clients never recover from a rejection. However, if an earlier batch of
    * that producer was rejected with a retriable error, that batch must be resent first (see `expectRetry`).
    *
-   * A new epoch starts at sequence 0, unless `mayStartAnywhere` is set.
+   * Fails with UNKNOWN_PRODUCER_ID if the batch may be the retry of a batch whose producer was evicted.
    */
-  check(bytes: Uint8Array, at: number, nowMs: number, mayStartAnywhere = false): Result<DuplicateBatch | undefined> {
+  check(bytes: Uint8Array, at: number, nowMs: number, options: CheckOptions = {}): Result<DuplicateBatch | undefined> {
     const id = producerId(bytes, at)
     if (id < 0 || isControl(bytes, at)) return APPEND
     const first = baseSequence(bytes, at)
@@ -253,11 +274,7 @@ export class ProducerState {
     }
     const known = this.#findLocal(id)
     const epoch = producerEpoch(bytes, at)
-    if (known === undefined) {
-      const awaited = this.#awaited?.get(id)
-      const followsAwaited = awaited !== undefined && awaited.epoch === epoch && awaited.sequence < first
-      return followsAwaited && nowMs <= awaited.untilMs ? outOfOrder(id, first, awaited.sequence) : APPEND
-    }
+    if (known === undefined) return this.#checkEvicted(bytes, at, options) ?? this.#checkUnknown(bytes, at, nowMs)
     if (epoch < known.epoch) {
       return err(
         'INVALID_PRODUCER_EPOCH',
@@ -283,8 +300,39 @@ export class ProducerState {
     }
     // A batch has no sequence number if a coordinator wrote it as part of a producer's transaction.
     if (first < 0) return APPEND
-    if (epoch > known.epoch) return first === 0 || mayStartAnywhere ? APPEND : outOfOrder(id, first, 0)
-    return this.#checkSequence(id, known.batches, first, sequenceAfter(first, lastOffsetDelta(bytes, at)))
+    if (epoch > known.epoch) return first === 0 || options.isPublished === true ? APPEND : outOfOrder(id, first, 0)
+    if (first === sequenceAfter(known.lastSequence, 1) && known.hasBatches) return APPEND
+    // A marker can bring back an evicted producer without its batches.
+    if (!known.hasBatches && first > 0 && this.evictedUntilMs(id, epoch) > -Infinity)
+      return this.#checkEvicted(bytes, at, options) ?? APPEND
+    const checked = this.#checkSequence(id, known.batches, first, sequenceAfter(first, lastOffsetDelta(bytes, at)))
+    // Clients resend a batch that is out of order in a new epoch.
+    return checked.ok || first > known.lastSequence ? checked : (this.#checkEvicted(bytes, at, options) ?? checked)
+  }
+
+  #checkEvicted(bytes: Uint8Array, at: number, { isPublished, isStamped = false }: CheckOptions): Err | undefined {
+    if (isPublished === true || baseSequence(bytes, at) < 0 || this.#evicted?.mayContain(bytes, at, isStamped) !== true)
+      return undefined
+    return err(
+      'UNKNOWN_PRODUCER_ID',
+      `this batch of producer ${producerId(bytes, at)} may already be in the log: the partition has evicted the ` +
+        'state of idle producers, because too many others have written to this broker',
+      'check whether the records were written before resending them, and run `weir cluster health` to find the cause'
+    )
+  }
+
+  #checkUnknown(bytes: Uint8Array, at: number, nowMs: number): Result<undefined> {
+    const id = producerId(bytes, at)
+    const first = baseSequence(bytes, at)
+    const awaited = this.#awaited?.sequenceOf(id, producerEpoch(bytes, at), nowMs)
+    if (awaited !== undefined && awaited < first) return outOfOrder(id, first, awaited)
+    if (first < 0 || !isTransactional(bytes, at) || this.#table?.admitsTransaction() !== false) return APPEND
+    this.expectRetry(bytes, at, nowMs)
+    return err(
+      'KAFKA_STORAGE_ERROR',
+      "open transactions fill this broker's share of memory.budget.bytes for producer state",
+      'retry when some of them have ended'
+    )
   }
 
   /**
@@ -316,25 +364,17 @@ export class ProducerState {
   /**
    * Remembers that a batch from an unknown producer was rejected and will be retried. Without this information, the
    * producer's next in-flight batch would be accepted as its first. The retry would then fail as out of order, and
-   * clients do not recover from that error.
+   * clients do not recover from that error. The same holds for a known producer that is evicted in the meantime.
    */
   expectRetry(bytes: Uint8Array, at: number, nowMs: number): void {
     const id = producerId(bytes, at)
-    if (id < 0 || this.#findLocal(id) !== undefined) return
+    if (id < 0) return
     const epoch = producerEpoch(bytes, at)
     const sequence = baseSequence(bytes, at)
-    this.#awaited ??= new Map()
-    const before = this.#awaited.get(id)
-    // A rejected batch from a fenced instance must not end the wait for its successor's retry.
-    if (before !== undefined && epoch < before.epoch && nowMs <= before.untilMs) return
-    const first = before?.epoch === epoch ? Math.min(before.sequence, sequence) : sequence
-    this.#awaited.delete(id)
-    this.#awaited.set(id, { epoch, sequence: first, untilMs: nowMs + AWAITED_MS })
-    if (this.#awaited.size <= AWAITED_MAX) return
-    for (const oldest of this.#awaited.keys()) {
-      this.#awaited.delete(oldest)
-      return
-    }
+    const known = this.#findLocal(id)
+    if (known !== undefined && epoch <= known.epoch && sequence !== sequenceAfter(known.lastSequence, 1)) return
+    this.#awaited ??= new AwaitedBatches(this.#table ?? { awaited: 0 })
+    this.#awaited.add(id, epoch, sequence, nowMs)
   }
 
   /**
@@ -349,33 +389,43 @@ export class ProducerState {
     const epoch = producerEpoch(bytes, at)
     const known = this.#findLocal(id)
     // The id passes to a local producer. A copied transaction is still open only if the leader had none of its batches.
-    if (known === undefined && this.#producers.delete(id)) this.transactions.end(id, baseOffset(bytes, at))
-    const producer = known ?? { epoch, batches: [], lastSeenMs: seenMs, coordinatorEpoch: NO_COORDINATOR_EPOCH }
+    if (known === undefined && this.#producers.has(id)) this.transactions.end(id, baseOffset(bytes, at))
+    const producer = known ?? this.#add(id, new TrackedProducer(epoch, seenMs))
     if (producer.epoch !== epoch) {
       producer.epoch = epoch
-      producer.batches = []
+      producer.clearBatches()
     }
     producer.lastSeenMs = Math.max(producer.lastSeenMs, seenMs)
+    this.#awaited?.delete(id)
+    if (producer !== this.#newest) {
+      this.#producers.delete(id)
+      this.#producers.set(id, producer)
+      this.#newest = producer
+    }
     if (marker !== undefined) {
       producer.coordinatorEpoch = marker.coordinatorEpoch
       this.#endTransaction(id, marker, lastOffset(bytes, at))
     } else if (!isControl(bytes, at)) {
       if (isTransactional(bytes, at)) this.transactions.begin(id, baseOffset(bytes, at))
+      if (baseSequence(bytes, at) < 0) return
       const offsetDelta = lastOffsetDelta(bytes, at)
-      if (baseSequence(bytes, at) >= 0) {
-        if (producer.batches.length === PRODUCER_WINDOW) producer.batches.shift()
-        producer.batches.push({
-          lastSequence: sequenceAfter(baseSequence(bytes, at), offsetDelta),
-          lastOffset: lastOffset(bytes, at),
-          offsetDelta,
-          timestamp: maxTimestamp(bytes, at)
-        })
-      }
+      const lastSequence = sequenceAfter(baseSequence(bytes, at), offsetDelta)
+      producer.aheadSeconds = Math.max(producer.aheadSeconds, aheadSeconds(bytes, at))
+      this.#addBatch(producer, {
+        lastSequence,
+        lastOffset: lastOffset(bytes, at),
+        offsetDelta,
+        timestamp: maxTimestamp(bytes, at)
+      })
+      // A second batch makes a producer larger.
+      if (known !== undefined) this.#table?.makeRoom()
     }
-    if (producer === this.#newest) return
-    if (known === undefined) this.#awaited?.delete(id)
-    else this.#producers.delete(id)
-    this.#add(id, producer)
+  }
+
+  #addBatch(producer: TrackedProducer, batch: StoredBatch): void {
+    const { bytes } = producer
+    producer.addBatch(batch.lastSequence, batch.lastOffset, batch.offsetDelta, batch.timestamp)
+    if (producer.bytes !== bytes) this.#record(0, producer.bytes - bytes)
   }
 
   /** The abort markers of a promotion identify themselves, because they can outlive the batches that they abort. */
@@ -391,8 +441,7 @@ export class ProducerState {
     else if (!isControl(bytes, at)) this.transactions.begin(id, baseOffset(bytes, at))
     // Loading a snapshot skips an entry without an epoch, and its transaction could then never be aborted.
     const epoch = Math.max(producerEpoch(bytes, at), 0)
-    this.#producers.delete(id)
-    this.#add(id, { epoch, batches: [], lastSeenMs, coordinatorEpoch: COPIED_COORDINATOR_EPOCH })
+    this.#add(id, new TrackedProducer(epoch, lastSeenMs)).coordinatorEpoch = COPIED_COORDINATOR_EPOCH
   }
 
   #endTransaction(id: number, marker: Marker, markerOffset: number): void {
@@ -406,40 +455,73 @@ export class ProducerState {
     })
   }
 
-  #add(id: number, producer: TrackedProducer): void {
+  /** Adds or replaces a producer, after evicting others if necessary. */
+  #add(id: number, producer: TrackedProducer): TrackedProducer {
+    const latest = this.latestGenerationOf(id)
+    this.#forget(id)
+    if (this.count >= this.#maxProducers) this.#evictRound()
+    this.#table?.makeRoom()
     this.#producers.set(id, producer)
     this.#newest = producer
+    this.#record(1, producer.bytes)
     if (isDerived(id)) {
       this.#latestGenerations ??= new Map()
-      this.#latestGenerations.set(familyOf(id), this.latestGenerationOf(id))
+      this.#latestGenerations.set(familyOf(id), this.#producers.has(latest) ? latest : id)
     }
-    if (this.#producers.size <= this.#maxProducers) return
-    for (const oldest of this.#producers.keys()) {
-      if (this.transactions.has(oldest)) continue
-      this.#forget(oldest)
-      return
-    }
+    return producer
   }
 
   #forget(id: number): void {
+    const producer = this.#producers.get(id)
+    if (producer === undefined) return
     this.#producers.delete(id)
+    this.#record(-1, -producer.bytes)
     if (this.#latestGenerations?.get(familyOf(id)) === id) this.#latestGenerations.delete(familyOf(id))
+  }
+
+  #record(count: number, bytes: number): void {
+    this.#bytes += bytes
+    this.#table?.record(this, count, bytes)
+  }
+
+  #evictRound(): void {
+    let left = roundSize(this.count)
+    for (const { id } of this.idle()) {
+      this.evict(id)
+      if (--left === 0) return
+    }
+  }
+
+  *idle(): Generator<IdleProducer, void> {
+    for (const [id, { lastSeenMs }] of this.#producers) {
+      if (this.#keepsLast) return
+      if (!this.transactions.has(id)) yield { id, lastSeenMs }
+    }
+  }
+
+  evict(id: number): void {
+    this.#evicted ??= new EvictedProducers()
+    this.#evicted.addProducer(id, this.#producers.get(id)!)
+    this.#forget(id)
+    this.#table?.countEviction()
   }
 
   /** Removes the producers that were last seen before `beforeMs` and have no open transaction. */
   expire(beforeMs: number): void {
-    for (const [id, { lastSeenMs }] of this.#producers) {
-      if (this.#keepsLast) return
-      if (lastSeenMs < beforeMs && !this.transactions.has(id)) this.#forget(id)
-    }
+    this.#evicted?.expire(beforeMs)
+    this.#awaited?.expire(beforeMs)
+    for (const { id, lastSeenMs } of this.idle()) if (lastSeenMs < beforeMs) this.#forget(id)
   }
 
   clear(): void {
     this.snapshotOffset = 0
     this.snapshotChecksum = -1
     this.#unknownFrom = undefined
+    const { count } = this
     this.#producers.clear()
-    this.#awaited = undefined
+    this.#record(-count, -this.#bytes)
+    this.#awaited?.expire(Infinity)
+    this.#evicted = undefined
     this.#latestGenerations = undefined
     this.transactions.clear()
   }
@@ -458,14 +540,32 @@ export class ProducerState {
 
   /** Encodes a snapshot file with the latest batches of each producer, oldest first. The caller owns the bytes. */
   snapshot(): Uint8Array {
-    const entries: ProducerEntry[] = []
-    for (const [id, { epoch, batches, coordinatorEpoch, lastSeenMs }] of this.#producers) {
-      const currentTxnFirstOffset = this.transactions.firstOffsetOf(id) ?? -1
-      for (const batch of batches.length > 0 ? batches : [noBatch(lastSeenMs)]) {
-        entries.push({ producerId: id, producerEpoch: epoch, ...batch, coordinatorEpoch, currentTxnFirstOffset })
+    return encodeProducers(
+      this.#entries((id, producer) => ({
+        batches: producer.hasBatches ? producer.batches : [noBatch(producer.lastSeenMs)],
+        currentTxnFirstOffset: this.transactions.firstOffsetOf(id) ?? -1
+      }))
+    )
+  }
+
+  /** The time at which a producer was last seen is rounded up to a second, so that many share one note. */
+  #entries(
+    select: (id: number, producer: TrackedProducer) => { batches: StoredBatch[]; currentTxnFirstOffset: number }
+  ): ProducerEntry[] {
+    const entries = this.#ranges.flatMap(rangeNotes)
+    let noted: ProducerActivity | undefined
+    for (const [id, producer] of this.#producers) {
+      const { batches, currentTxnFirstOffset } = select(id, producer)
+      const { coordinatorEpoch, epoch } = producer
+      const lastSeenMs = Math.min(Math.ceil(producer.lastSeenMs / 1000) * 1000, Number.MAX_SAFE_INTEGER)
+      if (batches.length > 0 && (noted?.lastSeenMs !== lastSeenMs || noted.aheadSeconds !== producer.aheadSeconds)) {
+        noted = { lastSeenMs, aheadSeconds: producer.aheadSeconds }
+        entries.push(activityNote(noted))
       }
+      for (const batch of batches)
+        entries.push({ producerId: id, producerEpoch: epoch, ...batch, coordinatorEpoch, currentTxnFirstOffset })
     }
-    return encodeProducers(entries)
+    return entries
   }
 
   /**
@@ -475,25 +575,22 @@ export class ProducerState {
    * open, so that its abort marker will cover those batches.
    */
   snapshotBefore(offset: number): Uint8Array | undefined {
-    const entries: ProducerEntry[] = []
-    for (const [id, producer] of this.#producers) {
-      const { epoch, batches, coordinatorEpoch, lastSeenMs } = producer
+    const entries = this.#entries((id, producer) => {
+      const { batches, lastSeenMs } = producer
       const earlier = batches.filter((batch) => batch.lastOffset < offset)
       const lastAborted = earlier.findLastIndex((batch) => this.aborted.has(id, batch.lastOffset))
       const openSince = this.transactions.firstOffsetOf(id) ?? Infinity
       const currentTxnFirstOffset = this.isComplete && openSince < offset ? openSince : -1
       // Whichever replica leads after a promotion must abort it for the others.
       const isOpenCopy = isCopied(producer) && currentTxnFirstOffset >= 0
-      for (const batch of isOpenCopy ? [noBatch(lastSeenMs)] : earlier.slice(lastAborted + 1)) {
-        entries.push({ producerId: id, producerEpoch: epoch, ...batch, coordinatorEpoch, currentTxnFirstOffset })
-      }
-    }
+      return { batches: isOpenCopy ? [noBatch(lastSeenMs)] : earlier.slice(lastAborted + 1), currentTxnFirstOffset }
+    })
     return entries.length === 0 ? undefined : encodeProducers(entries)
   }
 
   /**
-   * Replaces the state with the content of a snapshot file. A producer that was last seen before `seenMs` is treated as
-   * seen at `seenMs`. If `bytes` is invalid, returns the reason and leaves the state empty.
+   * Replaces the state with the content of a snapshot file. If it does not say when a producer was last seen, that is
+   * taken to be `seenMs` or later. If `bytes` is invalid, returns the reason and leaves the state empty.
    */
   load(bytes: Uint8Array, seenMs = -1): string | undefined {
     this.clear()
@@ -503,7 +600,12 @@ export class ProducerState {
       .filter(({ currentTxnFirstOffset }) => currentTxnFirstOffset >= 0)
       .sort((a, b) => a.currentTxnFirstOffset - b.currentTxnFirstOffset)
     for (const entry of open) this.transactions.begin(entry.producerId, entry.currentTxnFirstOffset)
-    for (const entry of entries) this.#loadEntry(entry, seenMs)
+    readNotes(
+      entries,
+      (entry, activity) =>
+        this.#loadEntry(entry, activity ?? { lastSeenMs: Math.max(entry.timestamp, seenMs), aheadSeconds: 0 }),
+      (range) => (this.#evicted ??= new EvictedProducers()).add(range)
+    )
     return undefined
   }
 
@@ -514,45 +616,43 @@ export class ProducerState {
   merge(bytes: Uint8Array, seenMs: number): boolean {
     const other = new ProducerState()
     other.load(bytes, seenMs)
-    let hasChanged = false
+    let hasChanged = other.#ranges.length > 0
+    for (const range of other.#ranges) (this.#evicted ??= new EvictedProducers()).add(range)
     for (const [id, producer] of other.#producers) {
       if (other.transactions.has(id)) continue
       const known = this.#findLocal(id)
       if (known === undefined || known.epoch < producer.epoch) {
-        this.#producers.delete(id)
         this.#add(id, producer)
         hasChanged = true
       } else if (known.epoch === producer.epoch) {
         const missing = producer.batches.filter((batch) =>
           known.batches.every((own) => own.lastOffset !== batch.lastOffset)
         )
-        known.batches = [...missing, ...known.batches]
-          .sort((a, b) => a.lastOffset - b.lastOffset)
-          .slice(-PRODUCER_WINDOW)
+        const batches = [...missing, ...known.batches].sort((a, b) => a.lastOffset - b.lastOffset)
+        known.clearBatches()
+        for (const batch of batches) this.#addBatch(known, batch)
         hasChanged ||= missing.length > 0
       }
     }
     return hasChanged
   }
 
-  #loadEntry(entry: ProducerEntry, seenMs: number): void {
-    const { coordinatorEpoch, currentTxnFirstOffset: _opened, producerEpoch: epoch, producerId: id, ...batch } = entry
-    if (epoch === NO_PRODUCER_EPOCH) return
+  #loadEntry(entry: ProducerEntry, activity: ProducerActivity): void {
+    const { coordinatorEpoch, producerEpoch: epoch, producerId: id } = entry
     const known = this.#producers.get(id)
-    if (known === undefined || known.epoch !== epoch) {
-      this.#producers.delete(id)
-      this.#add(id, {
-        epoch,
-        batches: batch.lastSequence < 0 ? [] : [batch],
-        lastSeenMs: Math.max(batch.timestamp, seenMs),
-        coordinatorEpoch
-      })
-      return
-    }
-    if (known.batches.length === PRODUCER_WINDOW) known.batches.shift()
-    known.batches.push(batch)
-    known.lastSeenMs = Math.max(known.lastSeenMs, batch.timestamp)
+    const producer = known?.epoch === epoch ? known : this.#add(id, new TrackedProducer(epoch, activity.lastSeenMs))
+    producer.coordinatorEpoch = coordinatorEpoch
+    producer.lastSeenMs = Math.max(producer.lastSeenMs, activity.lastSeenMs)
+    producer.aheadSeconds = activity.aheadSeconds
+    if (entry.lastSequence >= 0) this.#addBatch(producer, entry)
   }
+}
+
+/** See `TrackedProducer.aheadSeconds`. The append time replaces only the largest timestamp in a batch's header. */
+function aheadSeconds(bytes: Uint8Array, at: number): number {
+  if (timestampType(bytes, at) !== 'LogAppendTime' || deleteHorizonMs(bytes, at) !== undefined) return 0
+  const seconds = Math.ceil((baseTimestamp(bytes, at) - maxTimestamp(bytes, at)) / 1000)
+  return Math.min(Math.max(seconds, 0), AHEAD_SECONDS_MAX)
 }
 
 function isCopied({ coordinatorEpoch }: TrackedProducer): boolean {

@@ -7,7 +7,7 @@ import { crc32c } from '../../../src/lib/records/crc32c.ts'
 import { partitionForKey } from '../../../src/lib/records/key-partition.ts'
 import { validateProduceBatch, type BatchLimits } from '../../../src/lib/records/validate.ts'
 import type { RecordIndex } from '../../../src/lib/rpc/record-index.ts'
-import { PRODUCER_WINDOW } from '../../log/producer/producer-state.ts'
+import { PRODUCER_WINDOW } from '../../log/producer/tracked-producer.ts'
 import { batchOfRecords, checkRecords } from '../../replica/produce/record-conversion.ts'
 import { PRODUCER_IDS, RENEWAL_HINT, type Placement, type ProducerToken } from './producer-token.ts'
 

@@ -8,7 +8,7 @@ import type { LookupDependencies } from '../../replica/lookup.ts'
 import type { Partition } from '../../replica/partition.ts'
 import { EPOCH_MAX, type CallNumber } from './producer-token.ts'
 
-type LogProducers = Partition['log']['producers']
+export type LogProducers = Partition['log']['producers']
 
 export function nextCall({ epoch, firstProducerId }: CallNumber): CallNumber {
   return epoch < EPOCH_MAX

@@ -5,7 +5,7 @@ import type { MemoryBudget } from '../../../src/lib/base/memory/memory-budget.ts
 import type { Principal } from '../../../src/lib/base/principal.ts'
 import { streamBoundary } from '../../../src/lib/error-boundary.ts'
 import type { Caller, MessageStream } from '../../../src/lib/ports.ts'
-import { BATCH_HEADER_BYTES, producerId } from '../../../src/lib/records/batch.ts'
+import { BATCH_HEADER_BYTES, producerEpoch, producerId } from '../../../src/lib/records/batch.ts'
 import type {
   AppendPublishedRequest,
   AppendPublishedResponse,
@@ -21,7 +21,7 @@ import {
   type ProduceOutcome,
   type ProduceRequest
 } from '../../replica/produce/produce.ts'
-import { checkNotSuperseded, findLatestCall } from './call-order.ts'
+import { checkNotSuperseded, findLatestCall, type LogProducers } from './call-order.ts'
 import { checkNotEvicted, checkTokenAge, staleToken } from './producer-token.ts'
 import { checkSameAsStored } from './stored-duplicate.ts'
 
@@ -74,21 +74,31 @@ export async function appendAsLeader(
 }
 
 /** Returns an error if a partition might not recognize the append as a repeat. */
-function checkRemembered(
-  deps: LeaderAppendDependencies,
-  { partitions, tokenIssuedMs, topic, topicId }: LeaderAppend
-): Fault | undefined {
+function checkRemembered(deps: LeaderAppendDependencies, append: LeaderAppend): Fault | undefined {
+  const { partitions, tokenIssuedMs, topic, topicId } = append
   if (tokenIssuedMs === undefined) return undefined
-  const nowMs = deps.clock.wallMs()
-  const ageMs = nowMs - tokenIssuedMs
-  let expired = checkTokenAge(ageMs, deps.producerIdExpirationMs())
+  let expired = checkTokenAge(deps.clock.wallMs() - tokenIssuedMs, deps.producerIdExpirationMs())
   for (const { batch, partition } of partitions) {
     const producers = deps.replicas.partition(topicId, partition)?.log.producers
-    if (producers === undefined || batch.length < BATCH_HEADER_BYTES || producers.find(producerId(batch)) !== undefined)
-      continue
-    expired ??= checkNotEvicted(ageMs, nowMs - producers.evictedUntilMs, `${topic}-${partition}`)
+    if (producers !== undefined && batch.length >= BATCH_HEADER_BYTES)
+      expired ??= checkEviction(deps, append, producers, batch, `${topic}-${partition}`)
   }
   return expired
+}
+
+/** Returns an error if the partition may have evicted the batch, or the later call that would supersede it. */
+function checkEviction(
+  { clock }: LeaderAppendDependencies,
+  { fencingId, tokenIssuedMs }: LeaderAppend,
+  producers: LogProducers,
+  batch: Uint8Array,
+  partition: string
+): Fault | undefined {
+  if (tokenIssuedMs === undefined) return undefined
+  const unknown = [producerId(batch), fencingId ?? producerId(batch)].filter((id) => producers.find(id) === undefined)
+  const untilMs = Math.max(...unknown.map((id) => producers.evictedUntilMs(id, producerEpoch(batch))))
+  const nowMs = clock.wallMs()
+  return checkNotEvicted(nowMs - tokenIssuedMs, nowMs - untilMs, partition)
 }
 
 async function appendNow(
@@ -100,8 +110,10 @@ async function appendNow(
   const expired = checkRemembered(deps, append)
   if (expired !== undefined) return batches.map(() => expired)
   const partitions = batches.map(({ batch, partition }) => ({ topic, topicId, partition, leaderEpoch: -1, batch }))
-  const checkFenced: ProduceRequest['checkFenced'] =
-    fencingId === undefined ? undefined : (producers, batch) => checkNotSuperseded(producers, fencingId, batch)
+  // The earlier batches of this append, and other clients while it waits, can evict producers too.
+  const checkFenced: ProduceRequest['checkFenced'] = (producers, batch) =>
+    (fencingId === undefined ? undefined : checkNotSuperseded(producers, fencingId, batch)) ??
+    checkEviction(deps, append, producers, batch, `a partition of ${topic}`)
   const outcomes = await new Promise<ProduceOutcome[]>((resolve) => {
     produce(deps, { principal, origin: 'publish', checkFenced, acks: -1, timeoutMs, partitions }, resolve)
   })

@@ -6,7 +6,6 @@ import { err, fault, ok, type Fault, type Result } from '../../../src/lib/base/e
 import { ANONYMOUS, principalText, type Principal } from '../../../src/lib/base/principal.ts'
 import type { MetadataImage, TopicImage } from '../../../src/lib/metadata/image.ts'
 import { crc32c, CRC_BYTES, isSealed, seal } from '../../../src/lib/records/crc32c.ts'
-import { PRODUCERS_MAX } from '../../log/producer/producer-state.ts'
 
 const VERSION = 1
 const TOKEN_BYTES = 59
@@ -14,6 +13,8 @@ const TOPIC_ID_BYTES = 16
 const CRC_AT = TOKEN_BYTES - CRC_BYTES
 /** The part of producer.id.expiration.ms for which a token is valid. The rest allows for clock skew between brokers. */
 const VALID_FRACTION = 0.9
+/** A partition may remember producers for only seconds, of which that part would not cover the skew. */
+const SKEW_MS_MAX = 5_000
 const NO_OWNER = 0
 
 /** A partition recognizes only five batches of each producer, so a token has several consecutive producer ids. */
@@ -131,13 +132,13 @@ export function checkTokenAge(ageMs: number, expirationMs: number): Fault | unde
   )
 }
 
-/** The same for a partition that does not know the token's producer, and remembers only the last `windowMs`. */
+/** The same for a partition that may have evicted the token's producer, if it was last seen `windowMs` ago or earlier. */
 export function checkNotEvicted(ageMs: number, windowMs: number, partition: string): Fault | undefined {
-  if (ageMs < windowMs * VALID_FRACTION) return undefined
+  if (ageMs + SKEW_MS_MAX < windowMs * VALID_FRACTION) return undefined
   return fault(
     'UNKNOWN_PRODUCER_ID',
-    `producer_token has expired: it is ${ageMs} ms old, and ${partition} may have forgotten it, because it has ` +
-      `reached the limit of ${PRODUCERS_MAX} producers`,
+    `producer_token has expired: it is ${ageMs} ms old, and ${partition} may have forgotten it, because too many ` +
+      'other producers have written since',
     `${RENEWAL_HINT}, and do not get a new token for each call`
   )
 }

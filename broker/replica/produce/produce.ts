@@ -6,7 +6,7 @@
 
 import type { Quotas } from '../../../src/lib/access/quotas.ts'
 import { assert } from '../../../src/lib/base/assert.ts'
-import { fault, isRetriable, type Fault } from '../../../src/lib/base/error-code.ts'
+import { ErrorCode, fault, isRetriable, type Fault } from '../../../src/lib/base/error-code.ts'
 import { supports } from '../../../src/lib/base/features.ts'
 import type { Principal } from '../../../src/lib/base/principal.ts'
 import type { ProducerIdAndEpoch } from '../../../src/lib/base/producer-id-and-epoch.ts'
@@ -63,6 +63,8 @@ export interface ProduceRequest {
   readonly clientId?: string
   /** Default: 'client'. It is 'broker' for dead letters. */
   readonly origin?: AppendOrigin
+  /** True if the request uses the Kafka protocol. */
+  readonly isKafka?: boolean
   /** True for dead letters that a held partition may reject. */
   readonly canWait?: boolean | undefined
   /** An additional check of each batch against the partition's producers, which runs just before the append. */
@@ -383,6 +385,9 @@ function appendToLeader(append: Append): StageResult {
   const result = leader.append(batch, request.acks === -1, request.origin)
   if (!result.ok) {
     // When the log rejects a batch, the log itself records that a retry is expected.
+    // The SDK resends a suspected retry with a new id if it is none, whereas Kafka clients give it up.
+    if (result.fault.code === ErrorCode.UNKNOWN_PRODUCER_ID && request.isKafka !== true)
+      partition.log.producers.expectRetry(batch)
     pending.reject(index, result.fault)
     return 'reported'
   }

@@ -15,7 +15,7 @@ import {
 } from '../../lib/storage/checkpoint-format.ts'
 import { OFFSET_ENTRY_BYTES, readOffsetEntry, readTimeEntry, TIME_ENTRY_BYTES } from '../../lib/storage/index-format.ts'
 import { GAP_ENTRY_BYTES, readGapEntry } from '../../lib/storage/log-layout.ts'
-import { decodeProducers, type ProducerEntry } from '../../lib/storage/producer-snapshot.ts'
+import { decodeProducers, isNote, type ProducerEntry } from '../../lib/storage/producer-snapshot.ts'
 
 const CHUNK_BYTES = 1024 * 1024
 const BLOCK_BYTES = 4096
@@ -288,5 +288,6 @@ export function readEpochs(path: string): DecodedEntries<EpochStart> {
 }
 
 export function readProducers(path: string): DecodedEntries<ProducerEntry> {
-  return decodeProducers(readFileSync(path))
+  const { entries, problem } = decodeProducers(readFileSync(path))
+  return { entries: entries.filter((entry) => !isNote(entry)), problem }
 }

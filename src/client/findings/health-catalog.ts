@@ -439,7 +439,7 @@ export const HEALTH_FINDINGS = {
       const usage = `the table of ${known?.noun ?? table} on broker ${id} has ${countText(entries, 'entry', 'entries')}`
       return {
         text: `${usage}, ${Math.floor(ratio * 100)}% of ${limit}${cause === '' ? '' : ` (${cause})`}`,
-        remedy: `${known?.remedy ?? 'find the client that fills it'}, or raise that limit`
+        remedy: `${known?.remedy ?? 'find the client that fills it'}, or raise the limit if it is a setting`
       }
     }
   },

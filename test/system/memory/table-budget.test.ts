@@ -42,7 +42,7 @@ describe('the table budget', () => {
     table.entries = 80
     expect(noticesOf(budget)).to.deep.equal([
       'table-full: the table of groups on broker 2 has 80 entries, 80% of max.groups=100 (most start with job-): ' +
-        `${CLIENT_TABLES.groups.remedy}, or raise that limit`
+        `${CLIENT_TABLES.groups.remedy}, or raise the limit if it is a setting`
     ])
     table.bytes = budget.limitBytes('groups')
     expect(noticesOf(budget)[0]).to.contain(`100% of its share of memory.budget.bytes=${32 * MIB}`)

@@ -8,7 +8,7 @@ import { Partitioners } from 'kafkajs'
 import { describe, it } from 'mocha'
 import protobuf from 'protobufjs'
 
-import { PRODUCERS_MAX } from '../../../broker/log/producer/producer-state.ts'
+import { PRODUCERS_MAX } from '../../../broker/log/producer/producer-table.ts'
 import {
   decodeToken,
   encodeToken,
@@ -285,7 +285,7 @@ describe('Records.Publish', () => {
     } finally {
       leader.close()
     }
-    expect(await client.refusal(request)).to.match(/^FAILED_PRECONDITION: .* limit of 50000 producers/)
+    expect(await client.refusal(request)).to.match(/^FAILED_PRECONDITION: .* too many other producers/)
     const { producerToken } = await client.publish({ ...request, records: [] })
     await client.publish({ topic, producerToken, records: [record('next')] })
     expect((await storedValues(topic)).filter((value) => value !== '')).to.deep.equal(['once', 'next'])

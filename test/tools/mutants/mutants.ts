@@ -395,7 +395,7 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
     budget: 50,
     edits: [
       {
-        file: 'broker/log/producer/producer-state.ts',
+        file: 'broker/log/producer/tracked-producer.ts',
         find: 'const PRODUCER_WINDOW = 5',
         replace: 'const PRODUCER_WINDOW = 1'
       }

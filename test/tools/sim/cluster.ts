@@ -36,6 +36,8 @@ export interface SimClusterOptions {
   readonly hosts?: readonly number[] | undefined
   /** True if controllers may be added or removed during the run. */
   readonly hasChangingQuorum?: boolean
+  /** The size of each broker's table of producers. Default: its share of the memory budget. */
+  readonly producerBytes?: number | undefined
   readonly brokerConfig?: Readonly<Record<string, string>>
   readonly controllerConfig?: Readonly<Record<string, string>>
 }
@@ -135,7 +137,7 @@ export class SimCluster {
   }
 
   #addBroker(id: number): SimNode {
-    const { brokerConfig, hasRacks } = this.#options
+    const { brokerConfig, hasRacks, producerBytes } = this.#options
     const name = `${this.prefix}b${id}`
     const flags = {
       ...this.#flags(name, id),
@@ -149,7 +151,7 @@ export class SimCluster {
       this.world,
       this.network,
       name,
-      { kind: 'broker', config },
+      { kind: 'broker', config, producerBytes },
       this.machineOf(this.hostOf(id) ?? name)
     )
     this.#register(node)

@@ -55,7 +55,7 @@ export interface ControllerInternals {
 }
 
 export type NodeProgram =
-  | { readonly kind: 'broker'; readonly config: BrokerConfig }
+  | { readonly kind: 'broker'; readonly config: BrokerConfig; readonly producerBytes?: number | undefined }
   | { readonly kind: 'controller'; readonly config: ControllerConfig }
 
 export interface NodeMachine {
@@ -348,6 +348,7 @@ export class SimNode {
     const [world, program, ports] = [this.#world, this.#program, this.#ports(lifetime)]
     if (program.kind === 'broker') {
       return startBroker(program.config, ports, {
+        ...(program.producerBytes !== undefined && { tableLimitBytes: { producers: program.producerBytes } }),
         recompress: simRecompression(world, lifetime),
         observe: (internals) => {
           if (!lifetime.alive) return

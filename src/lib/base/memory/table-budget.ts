@@ -20,7 +20,7 @@ export const CLIENT_TABLES = {
   producers: {
     share: 6,
     noun: 'producer states',
-    whenFull: 'The longest idle producers are evicted',
+    whenFull: 'The longest idle [producers](reference/limits.md#producer-state) are evicted',
     remedy: 'reuse one producer instead of creating one for each request'
   },
 
@@ -76,6 +76,8 @@ export interface ClientTable {
   readonly bytes: number
   /** The value of the table's `setting`. */
   readonly entriesMax?: number
+  /** A fixed limit on a part of the table, and the fraction of it that is in use. */
+  readonly otherLimit?: { readonly ratio: number; readonly text: string } | undefined
   /** Says what fills the table in a clause, such as "90% are in topic orders". Only called while it is nearly full. */
   describeCause?(maySee: MaySee): string | undefined
 }
@@ -85,7 +87,7 @@ export interface TableUsage {
   readonly entries: number
   readonly bytes: number
   readonly limitBytes: number
-  /** The fraction in use of `limitBytes`, or of the table's setting if that is higher. It can exceed 1. */
+  /** The fraction in use of `limitBytes`, or of another limit of the table if that is higher. It can exceed 1. */
   readonly ratio: number
   readonly evictions: number
   readonly rejections: number
@@ -106,6 +108,8 @@ export interface TableMemory {
   readonly heapBytes?: number | undefined
   /** What the machine can give them. Tables may exceed their limits until all together reach this. */
   readonly machineBytes?: number | undefined
+  /** Replaces the shares of some tables, so that a simulation can fill them. */
+  readonly limitBytes?: Readonly<Partial<Record<TableName, number>>> | undefined
 }
 
 export class TableBudget {
@@ -113,10 +117,12 @@ export class TableBudget {
   /** The memory that the shares divide. */
   readonly #sharedBytes: number
   readonly #ceilingBytes: number
+  readonly #limitBytes: TableMemory['limitBytes']
   readonly #tables = new Map<TableName, { readonly table: ClientTable; evictions: number; rejections: number }>()
 
-  constructor(budgetBytes: number, { heapBytes = Infinity, machineBytes = 0 }: TableMemory = {}) {
+  constructor(budgetBytes: number, { heapBytes = Infinity, limitBytes, machineBytes = 0 }: TableMemory = {}) {
     this.#budgetBytes = budgetBytes
+    this.#limitBytes = limitBytes
     this.#sharedBytes = Math.min((budgetBytes * SHARES_TOTAL) / 32, heapBytes)
     this.#ceilingBytes = Math.min(machineBytes, heapBytes)
   }
@@ -127,7 +133,7 @@ export class TableBudget {
 
   /** The size from which a table evicts its idle entries. */
   limitBytes(name: TableName): number {
-    return Math.floor((this.#sharedBytes * CLIENT_TABLES[name].share) / SHARES_TOTAL)
+    return this.#limitBytes?.[name] ?? Math.floor((this.#sharedBytes * CLIENT_TABLES[name].share) / SHARES_TOTAL)
   }
 
   /**
@@ -156,7 +162,7 @@ export class TableBudget {
     return [...this.#tables].map(([name, { evictions, rejections, table }]) => {
       const { bytes, entries, entriesMax = Infinity } = table
       const limitBytes = this.limitBytes(name)
-      const ratio = Math.max(bytes / limitBytes, entries / entriesMax)
+      const ratio = Math.max(bytes / limitBytes, entries / entriesMax, table.otherLimit?.ratio ?? 0)
       return { table: name, entries, bytes, limitBytes, ratio, evictions, rejections }
     })
   }
@@ -167,7 +173,8 @@ export class TableBudget {
       .map(({ bytes, entries, limitBytes, ratio, table: name }) => {
         const { table } = this.#tables.get(name)!
         const { setting }: TableDeclaration = CLIENT_TABLES[name]
-        const limit = ratio > bytes / limitBytes ? `${setting}=${table.entriesMax}` : this.memoryLimitText
+        const other = table.otherLimit?.text ?? `${setting}=${table.entriesMax}`
+        const limit = ratio > bytes / limitBytes ? other : this.memoryLimitText
         return { table: name, entries, ratio, limit, cause: table.describeCause?.(maySee) ?? '' }
       })
   }

@@ -16,6 +16,8 @@ export interface ProducerBatch {
 
 export type BrokerProducerState = Pick<PartitionLog, 'highWatermark' | 'lastStableOffset'> & {
   readonly aborted: Pick<PartitionLog['producers']['aborted'], 'within'>
+  /** Returns true if the broker knows that it may have evicted the producer. */
+  readonly mayHaveEvicted?: (id: number, epoch: number) => boolean
   readonly activeProducers: readonly Pick<
     PartitionLog['producers']['active'][number],
     'producerId' | 'producerEpoch' | 'lastSequence' | 'currentTxnStartOffset'
@@ -80,6 +82,9 @@ export class ProducerStateModel {
     if (active.size > this.#producers.size) this.#fail('I4: the broker has state for producers that are not in the log')
     for (const [id, { epoch, lastSequence, open }] of this.#producers) {
       const [known, first] = [active.get(id), open?.first ?? -1]
+      // A marker brings an evicted producer back without its sequence.
+      const isForgotten = known === undefined || (known.producerEpoch === epoch && known.lastSequence < 0)
+      if (isForgotten && open === undefined && log.mayHaveEvicted?.(id, epoch) === true) continue
       if (
         known?.producerEpoch !== epoch ||
         known.lastSequence !== lastSequence ||

@@ -169,7 +169,7 @@ describe('producer state, limits', () => {
   })
 
   it('evicts the least recently active producer when over the limit', () => {
-    const state = new ProducerState(2)
+    const state = new ProducerState({ maxProducers: 2 })
     for (const [id, sequence] of [
       [1, 0],
       [2, 0],
@@ -189,12 +189,16 @@ describe('producer state, limits', () => {
 })
 
 describe('producer state, snapshot', () => {
-  it("uses Kafka's format, with one entry per batch", () => {
+  it("uses Kafka's format, with a note of the last activity and one entry per batch", () => {
     const state = stateAfter({ id: 0x1234, epoch: 2, sequence: 5, records: 3, offset: 100, timestamp: 998 })
     const bytes = Buffer.from(state.snapshot())
     expect(bytes.subarray(6).toString('hex')).to.equal(
       [
-        '00000001',
+        '00000002',
+        'ffffffffffffffff ffff ffffffff ffffffffffffffff 00000000 00000000000003e8 ffffff9b ffffffffffffffff'.replaceAll(
+          ' ',
+          ''
+        ),
         '0000000000001234',
         '0002',
         '00000007',
@@ -260,7 +264,7 @@ describe('producer state, snapshot', () => {
       'hex'
     )
     const bytes = Uint8Array.from([...written.subarray(0, 10), ...forgotten, ...written.subarray(10)])
-    writeInt32(bytes, 2, 6)
+    writeInt32(bytes, 3, 6)
     writeInt32(bytes, crc32c(bytes.subarray(6)), 2)
     const state = new ProducerState()
     expect(state.load(bytes)).to.equal(undefined)
@@ -380,7 +384,7 @@ describe('producer state, generations', () => {
       (state: ProducerState) => state.update(sent({ id: 1, sequence: 0 }), 0),
       (state: ProducerState) => state.clear()
     ]) {
-      const state = new ProducerState(1)
+      const state = new ProducerState({ maxProducers: 1 })
       state.update(sent({ id: second, sequence: 0 }), 0)
       remove(state)
       expect(state.latestGenerationOf(7)).to.equal(7)
