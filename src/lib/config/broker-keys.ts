@@ -299,7 +299,7 @@ export const BROKER_KEYS = {
     default: -1,
     doc:
       'The memory for client requests, responses and caches on all listeners, at least 32 MiB. -1 means half of the ' +
-      "cgroup's memory limit or of the machine's memory, up to 2 GiB"
+      "machine's memory, or of the lowest limit of the broker's cgroup and its ancestors, up to 2 GiB"
   },
   'log.tail.cache.bytes': {
     type: 'int',

@@ -2,8 +2,10 @@
 
 import { totalmem } from 'node:os'
 
-/** Returns the memory limit of the process's cgroup, or the memory of the machine if that is lower. */
+import { cgroupMemoryLimit } from './cgroup.ts'
+
+/** Returns the lowest limit of the process's cgroup and its ancestors, or the memory of the machine if that is lower. */
 export function memoryLimitBytes(): number {
   // Without a limit, Node.js returns undefined, 0 or 2^64, depending on its version.
-  return Math.min(process.constrainedMemory() || Infinity, totalmem())
+  return Math.min(process.constrainedMemory() || Infinity, cgroupMemoryLimit(), totalmem())
 }

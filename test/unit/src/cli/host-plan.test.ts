@@ -12,7 +12,7 @@ import { FOREVER, MIB } from '../../../../src/lib/config/key.ts'
 import { BROKER_KEYS } from '../../../../src/lib/config/keys.ts'
 import { LiveConfig } from '../../../../src/lib/config/live-config.ts'
 import { EMPTY_IMAGE } from '../../../../src/lib/metadata/image.ts'
-import { cgroupCpuQuota } from '../../../../src/lib/os/cpu-limit.ts'
+import { cgroupCpuQuota, cgroupMemoryLimit } from '../../../../src/lib/os/cgroup.ts'
 import { diskError } from '../../../../src/lib/os/disk-error.ts'
 import { readStoredProcesses, rejectAbandonedReplicas } from '../../../../src/lib/storage/process-dirs.ts'
 import { FakeLogger } from '../../../support/fake-ports.ts'
@@ -96,6 +96,27 @@ describe('the brokers of a host', () => {
     expect(quota('2:cpuset:/\n1:cpu,cpuacct:/docker/x\n', version1)).to.equal(3)
     expect(quota('1:cpu:/\n', { ...version1, 'cpu/cpu.cfs_quota_us': '-1\n' })).to.equal(Infinity)
     expect(quota('', {})).to.equal(Infinity)
+  })
+
+  it('respect the memory limit of a cgroup and of its ancestors', () => {
+    const limit = (own: string, files: Readonly<Record<string, string>>) =>
+      cgroupMemoryLimit((path) =>
+        path === '/proc/self/cgroup' ? own : (files[path.replace('/sys/fs/cgroup/', '')] ?? '')
+      )
+    const [none, small, large] = ['9223372036854771712\n', `${GIB / 2}\n`, `${GIB}\n`]
+    expect([
+      limit('0::/a/b\n', { 'a/b/memory.max': 'max\n', 'a/memory.max': small }),
+      limit('0::/a/b\n', { 'a/b/memory.max': large, 'a/memory.high': small }),
+      limit('4:memory:/a/b\n0::/\n', {
+        'memory/a/b/memory.limit_in_bytes': none,
+        'memory/a/memory.limit_in_bytes': small
+      }),
+      limit('4:memory:/pod/x\n', {
+        'memory/memory.limit_in_bytes': none,
+        'memory/memory.stat': `rss 1\nhierarchical_memory_limit ${small}`
+      })
+    ]).to.deep.equal([GIB / 2, GIB / 2, GIB / 2, GIB / 2])
+    expect([limit('0::/a\n', { 'a/memory.max': 'max\n' }), limit('', {})]).to.deep.equal([Infinity, Infinity])
   })
 
   it('share the journal and the rate limits, also after a dynamic change', () => {
