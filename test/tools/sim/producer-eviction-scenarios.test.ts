@@ -52,22 +52,28 @@ class EvictionRun {
   sendWithKafka(): Promise<void> {
     const { network, world } = this.#cluster
     const process = { host: 'kafka', lifetime: new ProcessLifetime('kafka') }
-    let producer = { producerId: 1_000_000, producerEpoch: 0, baseSequence: 0 }
+    const producer = { producerId: 1_000_000, producerEpoch: 0, baseSequence: 0 }
     return this.#repeat('kafka', async (value) => {
       const record = { key: null, value: Buffer.from(value), headers: [], timestamp: Math.floor(world.nowMs) }
       const topicData = [{ name: 't', partitionData: [{ index: 1, records: buildBatch([record], producer) }] }]
       for (;;) {
         const code = await KafkaClient.connect(network, process, this.#anyBroker().kafkaAddress)
-          .then((client) => client.send(produce, { acks: -1, timeoutMs: 500, topicData }, 1_000, 9).finally(() => client.close()))
-          .then(({ responses }) => responses[0]!.partitionResponses[0]!.errorCode, () => undefined)
+          .then((client) =>
+            client.send(produce, { acks: -1, timeoutMs: 500, topicData }, 1_000, 9).finally(() => client.close())
+          )
+          .then(
+            ({ responses }) => responses[0]!.partitionResponses[0]!.errorCode,
+            () => undefined
+          )
         if (code === 0) break
         if (code === undefined || isRetriable(code)) await world.sleep(20)
         else {
-          producer = { ...producer, producerEpoch: producer.producerEpoch + 1, baseSequence: 0 }
+          producer.producerEpoch++
+          producer.baseSequence = 0
           throw new WeirError({ code, message: errorName(code) })
         }
       }
-      producer = { ...producer, baseSequence: producer.baseSequence + 1 }
+      producer.baseSequence++
     })
   }
 
@@ -164,7 +170,10 @@ async function run(seed: number, faults: number): Promise<ReadonlySet<string>> {
     clients.isStopping = true
     await Promise.all(running)
     const stored = await drain(weir.consumer({ topics: ['t'], from: 'start' }))
-    expect(stored.filter((value, at) => stored.indexOf(value) !== at), 'the duplicates').to.deep.equal([])
+    expect(
+      stored.filter((value, at) => stored.indexOf(value) !== at),
+      'the duplicates'
+    ).to.deep.equal([])
     expect(stored).to.include.members(clients.acknowledged)
     for (const { broker } of cluster.brokers) {
       const { bytes, evictions } = broker!.memory.tables.usage.find(({ table }) => table === 'producers')!
@@ -186,6 +195,10 @@ describe('brokers with room for 15 producers', () => {
   it('report the retries of evicted producers instead of storing them again', async () => {
     const errors = new Set<string>()
     for (let seed = 1; seed <= 4; seed++) for (const error of await run(seed, FAULTS)) errors.add(error)
-    expect([...errors]).to.have.members(['sdk UNKNOWN_PRODUCER_ID', 'kafka UNKNOWN_SERVER_ERROR', 'publish UNKNOWN_PRODUCER_ID'])
+    expect([...errors]).to.have.members([
+      'sdk UNKNOWN_PRODUCER_ID',
+      'kafka UNKNOWN_SERVER_ERROR',
+      'publish UNKNOWN_PRODUCER_ID'
+    ])
   })
 })

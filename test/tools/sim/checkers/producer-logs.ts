@@ -90,7 +90,13 @@ export class ProducerLogs {
     // rejects batches and blocks read_committed readers.
     const { highWatermark, lastStableOffset, producers } = log
     if (scanner.next === log.logEndOffset && producers.isComplete) {
-      fold.compare({ highWatermark, lastStableOffset, aborted: producers.aborted, activeProducers: producers.active, mayHaveEvicted: (id, epoch) => producers.evictedUntilMs(id, epoch) > -Infinity })
+      fold.compare({
+        highWatermark,
+        lastStableOffset,
+        aborted: producers.aborted,
+        activeProducers: producers.active,
+        mayHaveEvicted: (id, epoch) => producers.evictedUntilMs(id, epoch) > -Infinity
+      })
     }
   }
 
