@@ -1,7 +1,5 @@
 // Adapts the broker to the `NodeProgram` interface, through which a node process starts, monitors and stops it.
 
-import { getHeapStatistics } from 'node:v8'
-
 import { BROKER_KEYS } from '../src/lib/config/keys.ts'
 import { ConsoleGateway } from '../src/web/console/gateway/gateway.ts'
 import type { NodeProgram } from '../src/lib/node/run.ts'
@@ -12,7 +10,7 @@ import { readStoredProcesses, rejectAbandonedReplicas } from '../src/lib/storage
 import { cleaningThread } from './wiring/cleaning-thread.ts'
 import { compressionThread, searchThread, validationThread } from './wiring/compression-thread.ts'
 import { startBroker } from './server.ts'
-import { memoryLimitBytes } from '../src/lib/os/memory-limit.ts'
+import { heapLimitBytes, memoryLimitBytes } from '../src/lib/os/memory-limit.ts'
 
 export const brokerProgram: NodeProgram<typeof BROKER_KEYS> = {
   kind: 'broker',
@@ -26,7 +24,7 @@ export const brokerProgram: NodeProgram<typeof BROKER_KEYS> = {
       httpAddress,
       findLocalHost,
       memoryLimitBytes: memoryLimitBytes(),
-      heapLimitBytes: getHeapStatistics().heap_size_limit,
+      heapLimitBytes: heapLimitBytes(),
       processes: supervisedProcesses(),
       onRejected: () => notifySupervisor('rejected'),
       cleaning: cleaningThread(),

@@ -1,6 +1,7 @@
 // Determines how much memory this process may use.
 
 import { totalmem } from 'node:os'
+import { getHeapStatistics } from 'node:v8'
 
 import { cgroupMemoryLimit } from './cgroup.ts'
 
@@ -8,4 +9,9 @@ import { cgroupMemoryLimit } from './cgroup.ts'
 export function memoryLimitBytes(): number {
   // Without a limit, Node.js returns undefined, 0 or 2^64, depending on its version.
   return Math.min(process.constrainedMemory() || Infinity, cgroupMemoryLimit(), totalmem())
+}
+
+/** Returns the size of the JavaScript heap at which Node.js aborts the process. */
+export function heapLimitBytes(): number {
+  return getHeapStatistics().heap_size_limit
 }
