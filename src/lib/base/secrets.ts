@@ -106,7 +106,7 @@ export function argumentRedactor(args: readonly string[]): (text: string) => str
     const shown = isMisplaced ? HIDDEN : redactValue(value)
     if (shown === value) return []
     // A parser of lists or addresses quotes only the part that it rejects.
-    const parts = value.split(/[,@]/).filter((part) => !shown.includes(part))
+    const parts = value.split(/[,@?]/).filter((part) => !shown.includes(part))
     return [value, ...parts.sort((a, b) => b.length - a.length)]
       .filter((part) => part.length >= PART_CHARS_MIN)
       .flatMap((part) =>
@@ -121,7 +121,7 @@ export function argumentRedactor(args: readonly string[]): (text: string) => str
 function replaceWithPrefixes(text: string, part: string, shown: string): string {
   const pieces = text.split(part).join(shown).split('…')
   const replaceEnd = (piece: string) => {
-    const at = piece.lastIndexOf('"') + 1
+    const at = Math.max(piece.lastIndexOf('"'), piece.lastIndexOf('@')) + 1
     return piece.length - at >= PART_CHARS_MIN && part.startsWith(piece.slice(at)) ? piece.slice(0, at) + HIDDEN : piece
   }
   return [...pieces.slice(0, -1).map(replaceEnd), pieces.at(-1)].join('…')
