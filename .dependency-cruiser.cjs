@@ -43,7 +43,9 @@ const BUILTIN_IMPORTERS = {
   ],
   'net|tls': ['src/lib/rpc/dial[.]ts$'],
   // Only for types. grpc-js creates the servers and sessions.
-  http2: ['src/lib/rpc/(call-internals|http2-connections|keepalive|receive-windows|timeout-header)[.]ts$'],
+  http2: [
+    'src/lib/rpc/(call-internals|http2-connections|keepalive|misdirected-calls|receive-windows|recipient-codec|timeout-header)[.]ts$'
+  ],
   'https?': [
     'src/lib/observe/(endpoint|console-connections)[.]ts$',
     'src/web/registry/server/',
