@@ -47,7 +47,9 @@ export class LogProducers {
 
   /** See `ProducerState.evictedUntilMs`. */
   evictedUntilMs(id: number, epoch: number): number {
-    return this.#core.producers.evictedUntilMs(id, epoch)
+    const { deps, producers } = this.#core
+    producers.stampMs(deps.clock)
+    return producers.evictedUntilMs(id, epoch)
   }
 
   /** Returns the state of a producer, or undefined if it has never written to this log or has expired or been evicted. */
@@ -110,7 +112,7 @@ export class LogProducers {
     return core.runExclusive(async () => {
       if (start !== this.lostBefore) return
       if (snapshot !== undefined && this.needsSnapshot) await adoptStartSnapshot(core, snapshot)
-      else if (snapshot !== undefined && producers.merge(snapshot, deps.clock.wallMs())) {
+      else if (snapshot !== undefined && producers.merge(snapshot, producers.stampMs(deps.clock))) {
         // Every snapshot that was taken since the loss lacks these producers.
         await core.durability.flushSealed(core.logEndOffset)
         await removeSnapshots(deps, () => true)

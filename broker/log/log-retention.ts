@@ -67,6 +67,7 @@ export class LogRetention {
       if (this.isTiered && checkedEnd > 0) await this.#tier.store()
       // Without an agreed time, only the size limits apply.
       const nowMs = core.deps.clock.agreedMs() ?? 0
+      core.producers.stampMs(core.deps.clock)
       core.producers.expire(nowMs - core.config.producerIdExpirationMs)
       for (const segment of core.segments.all) {
         const isNeededLocally = this.isTiered && segment.writtenMs < 0 && segment.sizeBytes > 0

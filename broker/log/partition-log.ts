@@ -13,6 +13,7 @@ import {
   lastOffsetDelta,
   maxTimestamp,
   partitionLeaderEpoch,
+  producerId,
   setBaseOffset,
   setLeaderEpoch,
   setLogAppendTime
@@ -339,7 +340,7 @@ export class PartitionLog {
     active.append(bytes, at, length, mode)
     active.recordWriteTime(nowMs)
     core.deps.space.recordWrite(active.fileBytes - fileBytes)
-    core.producers.update(bytes, at, nowMs)
+    if (producerId(bytes, at) >= 0) core.producers.update(bytes, at, core.producers.stampMs(core.deps.clock))
     if (core.highWatermark >= core.logEndOffset) this.health.restartStallTimer()
     core.logEndOffset = next
     core.bytesSinceSnapshot += length

@@ -222,7 +222,7 @@ export function loadLogFromSummary(
     summary.segments.at(-1)?.nextOffset !== end ||
     localStartOf(offsets) < summary.segments[0]!.baseOffset ||
     localStartOf(offsets) > end ||
-    producers.load(summary.producers, deps.clock.wallMs()) !== undefined
+    producers.load(summary.producers, producers.stampMs(deps.clock)) !== undefined
   )
     return undefined
   // Only a replay can find the transactions whose markers are beyond the high watermark (see `reloadProducers`).

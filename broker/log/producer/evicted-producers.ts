@@ -15,7 +15,7 @@ import {
 import { NO_COORDINATOR_EPOCH } from '../../../src/lib/records/record.ts'
 import type { EvictedRange } from '../../../src/lib/storage/producer-snapshot.ts'
 import { familyOf, isDerived } from './producer-generations.ts'
-import type { TrackedProducer } from './tracked-producer.ts'
+import { UNKNOWN_MS, type TrackedProducer } from './tracked-producer.ts'
 
 const RANGES_MAX = 16
 const TIME_MAX = Number.MAX_SAFE_INTEGER
@@ -79,6 +79,11 @@ export class EvictedProducers {
     let narrowest = 0
     for (let index = 1; index < RANGES_MAX; index++) if (widthAt(index) < widthAt(narrowest)) narrowest = index
     ranges.splice(narrowest, 2, union(ranges[narrowest]!, ranges[narrowest + 1]!))
+  }
+
+  replaceUnknownTimes(lastSeenMs: number): void {
+    for (const [at, range] of this.#ranges.entries())
+      if (range.lastSeenMs === UNKNOWN_MS) this.#ranges[at] = { ...range, lastSeenMs }
   }
 
   /** Forgets the ranges whose producers would all have expired. */

@@ -113,7 +113,7 @@ export async function reloadProducers(
   producers.snapshotOffset = newest
   producers.snapshotChecksum = snapshotChecksum
   producers.aborted.forgetFrom(newest)
-  const nowMs = deps.clock.wallMs()
+  const nowMs = producers.stampMs(deps.clock)
   for (const segment of log.segments) {
     if (segment.nextOffset <= from) continue
     await replay(

@@ -119,7 +119,9 @@ export async function loadSnapshot(
         !path.endsWith(MIRROR_SUFFIX) &&
         stored?.snapshotOffset === offset &&
         ![-1, checksum].includes(stored.snapshotChecksum)
-      const problem = isOther ? 'the file does not match the replica state' : producers.load(bytes, deps.clock.wallMs())
+      const problem = isOther
+        ? 'the file does not match the replica state'
+        : producers.load(bytes, producers.stampMs(deps.clock))
       if (problem === undefined) {
         producers.snapshotOffset = offset
         producers.snapshotChecksum = checksum

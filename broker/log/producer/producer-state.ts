@@ -6,6 +6,7 @@
 // their transactions are tracked. No check ever sees their sequence numbers or epochs.
 
 import { err, ok, type Err, type Result } from '../../../src/lib/base/error-code.ts'
+import type { Clock } from '../../../src/lib/ports.ts'
 import {
   baseOffset,
   baseSequence,
@@ -45,7 +46,7 @@ import { EvictedProducers } from './evicted-producers.ts'
 import { OpenTransactions } from './open-transactions.ts'
 import { familyOf, isDerived, isLaterGeneration } from './producer-generations.ts'
 import { PRODUCERS_MAX, roundSize, type IdleProducer, type ProducerTable, type TableMember } from './producer-table.ts'
-import { TrackedProducer, type StoredBatch } from './tracked-producer.ts'
+import { TrackedProducer, UNKNOWN_MS, type StoredBatch } from './tracked-producer.ts'
 
 const AHEAD_SECONDS_MAX = 2 ** 31 - 1
 
@@ -105,6 +106,8 @@ export class ProducerState implements TableMember {
   #newest: TrackedProducer | undefined
   #awaited: AwaitedBatches | undefined
   #evicted: EvictedProducers | undefined
+  /** True if a producer or an evicted range may have `UNKNOWN_MS`. */
+  #hasUnknownTimes = false
   /** The latest of the derived ids in `#producers`, keyed by family. See producer-generations.ts. */
   #latestGenerations: Map<number, number> | undefined
   readonly transactions: OpenTransactions
@@ -137,6 +140,22 @@ export class ProducerState implements TableMember {
     this.#table = undefined
   }
 
+  /**
+   * Returns the time at which to record an activity. With this machine's own clock, which may be far behind, producers
+   * would expire as soon as the time is agreed. Activities until then get the first agreed time that this method sees.
+   */
+  stampMs(clock: Pick<Clock, 'agreedMs'>): number {
+    const nowMs = clock.agreedMs()
+    if (nowMs === undefined) return UNKNOWN_MS
+    if (this.#hasUnknownTimes) {
+      this.#hasUnknownTimes = false
+      for (const producer of this.#producers.values())
+        if (producer.lastSeenMs === UNKNOWN_MS) producer.lastSeenMs = nowMs
+      this.#evicted?.replaceUnknownTimes(nowMs)
+    }
+    return nowMs
+  }
+
   /** True if the state knows no producer, not even an evicted one. */
   get isEmpty(): boolean {
     return this.count === 0 && this.#ranges.length === 0
@@ -157,6 +176,7 @@ export class ProducerState implements TableMember {
 
   /** The earliest time that `expire` compares with its argument, or Infinity if nothing can expire. */
   get oldestSeenMs(): number {
+    if (this.#hasUnknownTimes) return -Infinity
     const [oldest] = this.#keepsLast ? [] : this.#producers.values()
     return Math.min(
       oldest?.lastSeenMs ?? Infinity,
@@ -205,7 +225,7 @@ export class ProducerState implements TableMember {
         producerId: id,
         producerEpoch: epoch,
         lastSequence,
-        lastTimestamp: !hasBatches || endsWithMarker ? lastSeenMs : timestamp,
+        lastTimestamp: (!hasBatches || endsWithMarker) && lastSeenMs !== UNKNOWN_MS ? lastSeenMs : timestamp,
         coordinatorEpoch: Math.max(coordinatorEpoch, NO_COORDINATOR_EPOCH),
         currentTxnStartOffset: this.transactions.firstOffsetOf(id) ?? -1
       }
@@ -384,6 +404,7 @@ export class ProducerState implements TableMember {
   update(bytes: Uint8Array, at: number, seenMs = maxTimestamp(bytes, at)): void {
     const id = producerId(bytes, at)
     if (id < 0) return
+    if (seenMs === UNKNOWN_MS) this.#hasUnknownTimes = true
     const marker = isControl(bytes, at) ? markerAt(bytes, at) : undefined
     if (this.#isCopy(bytes, at, marker)) return this.#updateCopied(bytes, at, marker, seenMs)
     const epoch = producerEpoch(bytes, at)
@@ -557,7 +578,7 @@ export class ProducerState implements TableMember {
     for (const [id, producer] of this.#producers) {
       const { batches, currentTxnFirstOffset } = select(id, producer)
       const { coordinatorEpoch, epoch } = producer
-      const lastSeenMs = Math.min(Math.ceil(producer.lastSeenMs / 1000) * 1000, Number.MAX_SAFE_INTEGER)
+      const lastSeenMs = Math.min(Math.ceil(producer.lastSeenMs / 1000) * 1000, UNKNOWN_MS)
       if (batches.length > 0 && (noted?.lastSeenMs !== lastSeenMs || noted.aheadSeconds !== producer.aheadSeconds)) {
         noted = { lastSeenMs, aheadSeconds: producer.aheadSeconds }
         entries.push(activityNote(noted))
@@ -606,6 +627,7 @@ export class ProducerState implements TableMember {
         this.#loadEntry(entry, activity ?? { lastSeenMs: Math.max(entry.timestamp, seenMs), aheadSeconds: 0 }),
       (range) => (this.#evicted ??= new EvictedProducers()).add(range)
     )
+    this.#hasUnknownTimes = [...this.#producers.values(), ...this.#ranges].some((one) => one.lastSeenMs === UNKNOWN_MS)
     return undefined
   }
 
@@ -616,6 +638,7 @@ export class ProducerState implements TableMember {
   merge(bytes: Uint8Array, seenMs: number): boolean {
     const other = new ProducerState()
     other.load(bytes, seenMs)
+    this.#hasUnknownTimes ||= other.#hasUnknownTimes
     let hasChanged = other.#ranges.length > 0
     for (const range of other.#ranges) (this.#evicted ??= new EvictedProducers()).add(range)
     for (const [id, producer] of other.#producers) {

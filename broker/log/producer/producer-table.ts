@@ -5,7 +5,7 @@
 import { Heap } from '../../../src/lib/base/heap.ts'
 import { getOrCreate } from '../../../src/lib/base/maps.ts'
 import type { ClientTable, MaySee, TableBudget } from '../../../src/lib/base/memory/table-budget.ts'
-import { PRODUCER_BYTES_MAX } from './tracked-producer.ts'
+import { PRODUCER_BYTES_MAX, UNKNOWN_MS } from './tracked-producer.ts'
 
 /** Bounds the size of a partition's snapshot, which is encoded without yielding. */
 export const PRODUCERS_MAX = 50_000
@@ -102,7 +102,7 @@ export class ProducerTable implements ClientTable {
   #evictRound(): number {
     const heads = new Heap<{ member: TableMember; rest: Iterator<IdleProducer, void>; producer: IdleProducer }>(
       [],
-      (a, b) => a.producer.lastSeenMs - b.producer.lastSeenMs
+      (a, b) => rankOf(a.producer) - rankOf(b.producer)
     )
     const advance = (member: TableMember, rest: Iterator<IdleProducer, void>) => {
       const { done, value } = rest.next()
@@ -118,6 +118,11 @@ export class ProducerTable implements ClientTable {
     }
     return evicted
   }
+}
+
+/** An activity at an unknown time preceded all that the broker has seen since the time was agreed. */
+function rankOf({ lastSeenMs }: IdleProducer): number {
+  return lastSeenMs === UNKNOWN_MS ? 0 : lastSeenMs
 }
 
 /** The number of producers to evict at once from a full table or partition. */

@@ -13,7 +13,7 @@ import { isValidSnapshot, snapshotPath } from './producer-snapshots.ts'
 /** Loads and saves the producers of an empty log. The caller must hold the log's lock. Rejects with DiskError. */
 export async function adoptStartSnapshot(core: LogCore, snapshot: Uint8Array): Promise<void> {
   const { clock, logger, partition, topic } = core.deps
-  const reason = core.producers.load(snapshot, clock.wallMs())
+  const reason = core.producers.load(snapshot, core.producers.stampMs(clock))
   if (reason === undefined) await saveStartSnapshot(core, core.logEndOffset, snapshot)
   else logger.error('ignoring an invalid producer snapshot from the leader', { topic, partition, reason })
   core.deps.onChange()

@@ -5,6 +5,8 @@ import { NO_COORDINATOR_EPOCH } from '../../../src/lib/records/record.ts'
 
 /** The number of batches remembered per producer. It equals the maximum number that a producer may have in flight. */
 export const PRODUCER_WINDOW = 5
+/** Stands for the time of an activity before the cluster's time was agreed. Nothing expires with it. */
+export const UNKNOWN_MS = Number.MAX_SAFE_INTEGER
 /** The heap that a producer takes, including its slot in a `Map` that is half empty. */
 const PRODUCER_BYTES = 200
 const EARLIER_BATCHES_BYTES = 176

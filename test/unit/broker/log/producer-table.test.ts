@@ -210,6 +210,20 @@ describe('the expiry of producers', () => {
     expect(state.isEmpty).to.equal(true)
   })
 
+  it('starts when the time is agreed for the batches that were replayed before, also after a restart', () => {
+    const { partition, store } = brokerFor(10)
+    const state = partition()
+    for (let id = 0; id < 20; id++)
+      store(state, sent({ id, timestamp: id }), state.stampMs({ agreedMs: () => undefined }))
+    for (const replica of [reloaded(state.snapshot()), state]) {
+      replica.stampMs({ agreedMs: () => 900_000 })
+      replica.expire(899_000)
+      expect([0, 19].map((id) => verdict(replica, { id, timestamp: id }))).to.deep.equal([SUSPECT, 'duplicate'])
+      replica.expire(901_000)
+      expect(replica.isEmpty).to.equal(true)
+    }
+  })
+
   it('starts at the time of loading if an earlier release wrote the snapshot', () => {
     const { flood, partition } = brokerFor(10)
     const state = partition()
