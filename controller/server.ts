@@ -181,7 +181,7 @@ function connect(
 ) {
   const config = live.values
   const { clock, timers, network, logger } = ports
-  const nodeId = config['node.id']
+  const { 'cluster.id': clusterId, 'node.id': nodeId } = config
   const configured = options.controllers ?? (() => config.controllers)
   const controllers = (): readonly Member[] => members()
   const isMember = (): boolean => members().some(({ id }) => id === nodeId)
@@ -202,9 +202,7 @@ function connect(
     propose: (data) => driver.propose(data),
     lastIndex: () => driver.lastIndex,
     readBarrier: () => driver.readBarrier(),
-    keepAlive: () => {
-      keepAlive.step()
-    },
+    keepAlive: () => keepAlive.step(),
     observe: () => maintenance.observe(),
     activated: () => {
       maintenance.start()
@@ -228,11 +226,8 @@ function connect(
     }
   })
   const feed = new MetadataFeed(controller.image)
-  const readiness: Readiness = {
-    isReady: () => controller.leadership.leaderId !== -1 && isMember(),
-    // `startController` replaces this callback once the listener exists.
-    onChange: noop
-  }
+  // `startController` replaces `onChange` once the listener exists.
+  const readiness: Readiness = { isReady: () => controller.leadership.leaderId !== -1 && isMember(), onChange: noop }
   const directory = createDataDirectory(config, ports, store)
   const timekeeper = new Timekeeper({ nodeId, clock, logger, controller, controllers })
   const { driver, keepAlive, members, recovery, transport } = connectRaft(config, ports, {
@@ -242,20 +237,11 @@ function connect(
     timekeeper,
     isNearlyFull: () => directory.isNearlyFull
   })
-  const { access, authorizer, authenticator } = createSecurity(config, ports, () => controller.image)
-  const forwarder = new Forwarder({
-    clusterId: config['cluster.id'],
-    controller,
-    network,
-    clock,
-    timers,
-    delays,
-    access,
-    isMember
-  })
+  const security = createSecurity(config, ports, () => controller.image)
+  const { access, authenticator } = security
+  const forwarder = new Forwarder({ clusterId, controller, network, clock, timers, delays, access, isMember })
   const services = {
-    access,
-    authorizer,
+    ...security,
     config,
     live,
     controller,
@@ -265,7 +251,6 @@ function connect(
     feed,
     brokerStreams,
     forwarder,
-    authenticator,
     quotas: new Quotas(clock, () => controller.image.quotas),
     readiness,
     recovery,
@@ -274,27 +259,11 @@ function connect(
     transport
   }
   const announcer: VoterAnnouncer = createVoterAnnouncer(ports, services)
+  const parts = { clock, config, controller, directory, driver, transport, forwarder, delays, brokerStreams, readiness }
   return {
-    clock,
-    config,
-    controller,
-    directory,
-    driver,
+    ...parts,
     sessions: maintenance.sessions,
-    transport,
-    forwarder,
-    join: new QuorumJoin({
-      nodeId,
-      clusterId: config['cluster.id'],
-      network,
-      logger,
-      delays,
-      driver,
-      seeds: configured
-    }),
-    delays,
-    brokerStreams,
-    readiness,
+    join: new QuorumJoin({ nodeId, clusterId, network, logger, delays, driver, seeds: configured }),
     ...createServices(ports, services),
     authorizeHttpRequest: createHttpAuthorizer(authenticator, access)
   }

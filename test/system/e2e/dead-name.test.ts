@@ -28,7 +28,7 @@ describe('a bucket whose name does not resolve', () => {
       stdio: ['ignore', 'pipe', 'inherit']
     })
     const exited = once(child, 'exit')
-    const [output]: unknown[] = await Promise.race([once(child.stdout, 'data'), exited])
+    const output: unknown = await Promise.race([once(child.stdout, 'data'), exited])
     // A regular exit would wait for the lookups.
     child.kill('SIGKILL')
     await exited

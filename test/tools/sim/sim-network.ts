@@ -136,10 +136,10 @@ export class SimNetwork implements CallNetwork, ConnectionNetwork {
    */
   swapAddresses(a: string, b: string): () => void {
     const swap = [a, b] as const
-    const hosts = swap.map((address) => this.hostOf(address))
+    const hosts = new Set(swap.map((address) => this.hostOf(address)))
     this.#swaps.add(swap)
     for (const connection of [...this.#connections]) {
-      if (hosts.includes(connection.client.host) || hosts.includes(connection.server.host)) connection.reset()
+      if (hosts.has(connection.client.host) || hosts.has(connection.server.host)) connection.reset()
     }
     return () => this.#swaps.delete(swap)
   }
