@@ -10,21 +10,29 @@ export interface HttpRequest {
   readonly query: Record<string, unknown>
 }
 
+/** A rejection may have been a passing error, so the better forms get another attempt after this many calls. */
+export const SKIPPED_CALLS_MAX = 32
+
 /** The equivalent forms of one operation, best first. */
 export class Fallbacks {
   #first = 0
+  #skipsLeft = 0
 
-  /** Skips the forms that the server has rejected, once a later form has succeeded. */
+  /** Starts with the form that has last succeeded, and tries the others if the server rejects it. */
   async send<T>(forms: readonly (() => Promise<T>)[]): Promise<T> {
-    for (let index = this.#first; ; index++) {
+    const first = this.#skipsLeft-- > 0 ? this.#first : 0
+    let rejection: RequestRejected | undefined
+    for (const index of new Set([first, ...forms.keys()])) {
       try {
         const result = await forms[index]!()
-        this.#first = index
+        if (index !== first) [this.#first, this.#skipsLeft] = [index, index === 0 ? 0 : SKIPPED_CALLS_MAX]
         return result
       } catch (error) {
-        if (!(error instanceof RequestRejected) || index === forms.length - 1) throw error
+        if (!(error instanceof RequestRejected)) throw error
+        rejection = error
       }
     }
+    throw rejection!
   }
 }
 

@@ -8,6 +8,7 @@ import { buffer } from 'node:stream/consumers'
 import { expect } from 'chai'
 
 import { noop } from '../../../../../src/lib/base/async.ts'
+import { SKIPPED_CALLS_MAX } from '../../../../../src/lib/os/object-store/s3-options.ts'
 import { S3Store } from '../../../../../src/lib/os/object-store/s3-store.ts'
 import { PortReservations } from '../../../../../src/lib/os/port-reservations.ts'
 import { storeFailure, useBuckets } from '../../../../support/real-bucket.ts'
@@ -99,6 +100,22 @@ describe('the S3 store', () => {
       }
     })
   }
+
+  it('returns to the best form after a passing rejection', async () => {
+    let rejections = 2
+    refusal = { rule: (request) => isBatchDelete(request) && rejections-- > 0, status: 400, code: 'BadRequest' }
+    expect(await useEveryCall()).to.equal(5)
+    for (let count = 0; count < SKIPPED_CALLS_MAX; count++) await store.delete(['a'], signal, noop)
+    expect(await useEveryCall()).to.equal(1)
+  })
+
+  it('returns to a form that it has skipped if the server starts to require it', async () => {
+    const hasMd5 = hasHeader(/^content-md5$/)
+    refusal = { rule: hasMd5, status: 400, code: 'InvalidArgument' }
+    await put('a')
+    refusal = { rule: (request) => !hasMd5(request), status: 400, code: 'InvalidRequest' }
+    await put('b')
+  })
 
   it('keeps deleting in batches after an outage, a denial, or an error that the fallback has too', async () => {
     for (const [status, code] of [
