@@ -4,7 +4,7 @@ import type { Access } from '../../../src/lib/access/authorizer.ts'
 import type { Fault } from '../../../src/lib/base/error-code.ts'
 import type { Principal } from '../../../src/lib/base/principal.ts'
 import { isInternalTopic } from '../../../src/lib/metadata/coordinator-topic.ts'
-import { METADATA_TOPIC, topicNameFault } from '../../../src/lib/metadata/topic-name.ts'
+import { isTopicName, METADATA_TOPIC } from '../../../src/lib/metadata/topic-name.ts'
 import { createMissingTopics, type TopicCreationDependencies } from '../../cluster/topic-creation.ts'
 import type { MapPaced } from './paced-handler.ts'
 
@@ -42,7 +42,7 @@ export class AutoCreation {
       names,
       (name) =>
         !this.#deps.image().topicIdByName.has(name) &&
-        topicNameFault(name) === undefined &&
+        isTopicName(name) &&
         !isInternalTopic(this.#deps.image(), name) &&
         name !== METADATA_TOPIC &&
         this.#deps.access.isAuthorized(principal, 'createTopic', name)

@@ -10,7 +10,7 @@ import { NO_UUID, type Received, type Sent } from '../../../src/lib/kafka/schema
 import { isInternalTopic } from '../../../src/lib/metadata/coordinator-topic.ts'
 import { isActive, type MetadataImage, type PartitionImage, type TopicImage } from '../../../src/lib/metadata/image.ts'
 import { isMirrored } from '../../../src/lib/metadata/mirror.ts'
-import { INTERNAL_TOPICS, topicNameFault } from '../../../src/lib/metadata/topic-name.ts'
+import { INTERNAL_TOPICS, isTopicName } from '../../../src/lib/metadata/topic-name.ts'
 import type { AutoCreation } from './auto-creation.ts'
 import { handler, type ApiHandler, type ConnectionContext } from './dispatch.ts'
 import { brokerEndpoints, lacksListener, type ClientOrigin } from './endpoints.ts'
@@ -138,7 +138,7 @@ async function topicsOf(
     if (found.ok) return topicMetadata(image, view, found.value, operationsOn(found.value.name))
     // Use the same error for unknown and unauthorized topic ids, so as not to reveal whether the topic exists.
     if (name === null) return { name, topicId, partitions: [], errorCode: ErrorCode.UNKNOWN_TOPIC_ID }
-    const hidden = topicNameFault(name) === undefined ? found.fault : access.authorize(principal, 'describeTopic', name)
+    const hidden = isTopicName(name) ? found.fault : access.authorize(principal, 'describeTopic', name)
     if (hidden?.code === ErrorCode.TOPIC_AUTHORIZATION_FAILED) {
       return { name, topicId, partitions: [], errorCode: hidden.code }
     }
@@ -148,7 +148,7 @@ async function topicsOf(
       topicId,
       partitions: [],
       topicAuthorizedOperations: operationsOn(name),
-      errorCode: topicNameFault(name)?.code ?? notCreated?.code ?? found.fault.code
+      errorCode: isTopicName(name) ? (notCreated ?? found.fault).code : ErrorCode.INVALID_TOPIC_EXCEPTION
     }
   })
 }
@@ -276,7 +276,7 @@ async function topicPartitions(
     const found = findTopic(access, principal, image, name)
     const topicAuthorizedOperations = access.authorizedOperations(principal, 'TOPIC', name)
     if (!found.ok) {
-      const errorCode = topicNameFault(name)?.code ?? found.fault.code
+      const errorCode = isTopicName(name) ? found.fault.code : ErrorCode.INVALID_TOPIC_EXCEPTION
       topics.push({ errorCode, name, topicId: NO_UUID, partitions: [], topicAuthorizedOperations })
       return
     }

@@ -4,7 +4,7 @@ import { err, errFrom, fault, type Fault, type Result } from '../base/error-code
 import type { Principal } from '../base/principal.ts'
 import { quoteValue } from '../base/secrets.ts'
 import { topicByName, type MetadataImage, type TopicImage } from '../metadata/image.ts'
-import { topicNameFault } from '../metadata/topic-name.ts'
+import { isTopicName } from '../metadata/topic-name.ts'
 import type { Access } from './authorizer.ts'
 
 const NAME_CHARS_MAX = 249
@@ -28,7 +28,7 @@ export function findTopic(
 ): Result<TopicImage> {
   // An invalid topic name is not checked against the ACLs. Some clients deliberately request such a name when they need
   // only the list of brokers.
-  const denial = topicNameFault(name) === undefined ? access.authorize(principal, 'describeTopic', name) : undefined
+  const denial = isTopicName(name) ? access.authorize(principal, 'describeTopic', name) : undefined
   if (denial !== undefined) return errFrom(denial)
   const topic = topicByName(image, name)
   if (topic !== undefined) return { ok: true, value: topic }

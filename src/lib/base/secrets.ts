@@ -4,15 +4,18 @@
 // A secret is recognized by its name, such as `ssl.keystore.password`, or by its form, such as the user information of
 // a URL. Every pattern runs in linear time, because clients choose the text.
 
-import { nearest } from './spelling.ts'
+import { isNear } from './spelling.ts'
 
 export const HIDDEN = '[hidden]'
 const SCANNED_CHARS_MAX = 8_000
+/** How far beyond the shown part of a value `quoteValue` looks for the end of a secret within it. */
+const LOOKAHEAD_CHARS = 250
 /** Replacing a shorter part of an argument would garble a message. */
 const PART_CHARS_MIN = 4
 
 const SECRET_NAME =
   /(?:pass(?:word|wd|phrase)|pwd|secrets?|token|credentials?|authorization|signature|jaas(?:.config)?|user.?info|(?:access|account|api|keystore|private|secret|ssl).?key(?:.pem)?)$/i
+const LAST_WORD = /(?<![^._-])[^._-]{5,}$/
 /** The parts of a schema registry's configuration that hold free-form properties, such as the credentials of a KMS. */
 const OPAQUE_FIELD = /^(?:default|override)(?:Metadata|RuleSet)$/
 const ADDRESS_FIELD = /^(?:address(?:es)?|url|schemaRegistry)$/
@@ -23,7 +26,7 @@ const SETTING_FIELD = /^(?:value|before|after)$/
 const MAY_HAVE_SECRET = /[=@]|:\S|": "|PRIVATE KEY|eyJ|Bearer |Basic /
 const PRIVATE_KEY = /(-----BEGIN [A-Z ]{0,30}PRIVATE KEY-----)[^"']*?(?=-----END|["']|$)/g
 const JWT = /(?<![\w-])eyJ[\w-]{8,}(?:\.[\w-]*){0,4}/g
-const AUTHORIZATION = /\b(Bearer|Basic) (?=[a-z]{0,100}[^a-z\s])[\w+/.~=-]{12,}/g
+const AUTHORIZATION = /\b(Bearer|Basic) (?![a-z]{1,100}[,.;:)]?(?:\s|$))[\w+/.~=-]{12,}/g
 /** The part of a URL after its scheme. It ends at an unescaped quotation mark, so JSON around it stays valid. */
 const URL_REST = /:\/\/(?:[^\s"\\]|\\.){1,8000}/g
 const WORD = /[^\s"]+/g
@@ -37,8 +40,8 @@ const ASSIGNED_VALUE =
 /** True if a setting, option or field of this name holds a secret. The last word may be misspelled. */
 export function isSecretName(name: string): boolean {
   if (SECRET_NAME.test(name.slice(-30))) return true
-  const word = name.slice(-12).toLowerCase().split(/[._-]/).at(-1)!
-  return word.length > 4 && (nearest(['password'], word, 2) ?? nearest(['secret'], word, 1)) !== undefined
+  const word = LAST_WORD.exec(name.slice(-12))?.[0].toLowerCase()
+  return word !== undefined && (isNear('password', word, 2) || isNear('secret', word, 1))
 }
 
 /** Redacts a message or a log field. `known` lists secrets that the text may repeat in any form. */
@@ -58,18 +61,27 @@ export function redactText(text: string, known: readonly string[] = []): string 
  * removes a secret that contains spaces or quotation marks.
  */
 export function redactValue(value: string): string {
+  return redactText(redactWhole(value))
+}
+
+function redactWhole(value: string): string {
   if (LOGIN_MODULE.test(value)) return HIDDEN
   const scheme = /^[\w+.-]{1,30}:\/\//.exec(value)?.[0]
-  if (scheme !== undefined) return redactText(scheme + redactUrl(value.slice(scheme.length)))
+  if (scheme !== undefined) return scheme + redactUrl(value.slice(scheme.length))
   const [assignment, name = ''] = /^([\w.-]{1,200})(?:\s*=|(?<=\..*):(?!\d{1,5}$))/.exec(value) ?? []
   if (assignment !== undefined && isSecretName(name)) return assignment + HIDDEN
-  return redactText(hasUserInfo(value) ? HIDDEN + value.slice(value.lastIndexOf('@')) : value)
+  return hasUserInfo(value) ? HIDDEN + value.slice(value.lastIndexOf('@')) : value
 }
 
 /** Quotes a value for an error message. It is redacted before it is shortened, which could disguise a secret. */
 export function quoteValue(value: string, charsMax: number): string {
-  const shown = redactValue(value.slice(0, SCANNED_CHARS_MAX))
-  return JSON.stringify(shown.length > charsMax ? `${shown.slice(0, charsMax)}…` : shown)
+  // One request can have thousands of long invalid names, so the slower rules get little more than what is shown.
+  const whole = redactWhole(value.slice(0, SCANNED_CHARS_MAX))
+  const scanned = whole.slice(0, charsMax + LOOKAHEAD_CHARS)
+  const shown = redactText(scanned)
+  return JSON.stringify(
+    shown.length > charsMax || scanned.length < whole.length ? `${shown.slice(0, charsMax)}…` : shown
+  )
 }
 
 /** Redacts the value of a setting. If Weir does not know the name, it may be one of Kafka's secrets, or be mistyped. */
@@ -172,11 +184,12 @@ function redactAssignments(text: string): string {
   for (const { 0: start, 1: name = '', 2: separator, index } of text.matchAll(ASSIGNMENT)) {
     if (index < copied || (separator === ':' && !name.includes('.'))) continue
     if (index < jaasStart && !isSecretName(name)) continue
+    if (text.startsWith(HIDDEN, index + start.length)) continue
     ASSIGNED_VALUE.lastIndex = index + start.length
     const [value, ...quotes] = ASSIGNED_VALUE.exec(text) ?? []
     const quote = quotes.join('')
     // Hints use an ellipsis as a placeholder.
-    if (value === undefined || ['', '…'].includes(value.slice(quote.length)) || value.startsWith(HIDDEN)) continue
+    if (value === undefined || ['', '…'].includes(value.slice(quote.length))) continue
     result += text.slice(copied, index + start.length) + quote + HIDDEN
     copied = index + start.length + value.length
   }

@@ -11,6 +11,20 @@ export function nearest(names: readonly string[], name: string, maxDistance = 3)
   return best !== undefined && best.distance <= maxDistance ? best.candidate : undefined
 }
 
+/** True if at most `edits` edits turn `a`, from index `i`, into `b`, from index `j`. Fast if `edits` is 1 or 2. */
+export function isNear(a: string, b: string, edits: number, i = 0, j = 0): boolean {
+  if (Math.abs(a.length - i - (b.length - j)) > edits) return false
+  if (i >= a.length || j >= b.length) return true
+  if (a[i] === b[j]) return isNear(a, b, edits, i + 1, j + 1)
+  return (
+    edits > 0 &&
+    (isNear(a, b, edits - 1, i + 1, j + 1) ||
+      isNear(a, b, edits - 1, i + 1, j) ||
+      isNear(a, b, edits - 1, i, j + 1) ||
+      (a[i] === b[j + 1] && a[i + 1] === b[j] && isNear(a, b, edits - 1, i + 2, j + 2)))
+  )
+}
+
 /**
  * Counts insertions, deletions, substitutions, and swaps of adjacent characters. Stops early with `max + 1` once the
  * distance must exceed `max`, because one request can ask for a thousand hints.

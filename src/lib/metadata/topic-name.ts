@@ -75,10 +75,14 @@ export function internalTopicFault(name: string): Fault {
   return fault('INVALID_TOPIC_EXCEPTION', `topic ${name} is internal and read-only for clients`)
 }
 
+export function isTopicName(name: string): boolean {
+  if (isReservedName(name)) return true
+  return name.length <= LENGTH_MAX && /^[A-Za-z0-9._-]+$/.test(name) && name !== '.' && name !== '..'
+}
+
 /** Returns an error if `name` is not a valid topic name. */
 export function topicNameFault(name: string): Fault | undefined {
-  if (isReservedName(name)) return undefined
-  if (/^[A-Za-z0-9._-]+$/.test(name) && name.length <= LENGTH_MAX && name !== '.' && name !== '..') return undefined
+  if (isTopicName(name)) return undefined
   return fault(
     'INVALID_TOPIC_EXCEPTION',
     `invalid topic name ${quoteValue(name, LENGTH_MAX)}: ` +

@@ -5,7 +5,8 @@ import * as fc from 'fast-check'
 
 import { eventOf } from '../../../../../controller/history/metadata-history.ts'
 import { fault, WeirError } from '../../../../../src/lib/base/error-code.ts'
-import { isSecretName, redactText, redactValue } from '../../../../../src/lib/base/secrets.ts'
+import { isSecretName, quoteValue, redactText, redactValue } from '../../../../../src/lib/base/secrets.ts'
+import { isNear, nearest } from '../../../../../src/lib/base/spelling.ts'
 import { ADMIN_KEYS } from '../../../../../src/lib/config/admin-keys.ts'
 import { CONTROLLER_KEYS } from '../../../../../src/lib/config/keys.ts'
 import { createLogger } from '../../../../../src/lib/observe/logger.ts'
@@ -38,11 +39,28 @@ describe('the removal of secrets', () => {
       'invalid token: it has expired',
       'expected USER:PASSWORD or "Bearer TOKEN"',
       'Basic authentication requires TLS',
+      'use Basic authentication, or Bearer authentication.',
       'set username="…" password="…"'
     ])
       expect([redactText(text), redactValue(text)]).to.deep.equal([text, text])
     const names = [...Object.values(ADMIN_KEYS), CONTROLLER_KEYS].flatMap((table) => Object.keys(table))
     expect(names.filter(isSecretName)).to.deep.equal([])
+  })
+
+  it('recognizes the same misspellings as a hint', () => {
+    const edit = fc.tuple(fc.nat(8), fc.nat(2), fc.constantFrom('', 'x', 's', 'sa', 'ro', 'dr'))
+    const property = fc.property(fc.array(edit, { maxLength: 3 }), (edits) => {
+      const word = edits.reduce((text, [at, cut, put]) => text.slice(0, at) + put + text.slice(at + cut), 'password')
+      expect(isNear('password', word, 2), word).to.equal(nearest(['password'], word, 2) !== undefined)
+    })
+    fc.assert(property, { numRuns: 1_000 })
+  })
+
+  it('quotes no part of a secret that ends far beyond the shown text', () => {
+    const long = 'x'.repeat(3_000)
+    expect(
+      [`https://${long}@host`, `id:${long}@host`, `a=1 token=${long} b=2`].map((value) => quoteValue(value, 30))
+    ).to.deep.equal(['"https://[hidden]@host"', '"[hidden]@host"', '"a=1 token=[hidden]…"'])
   })
 
   it('finishes for megabytes of text that almost matches @slow', () => {
