@@ -13,6 +13,7 @@ SUITE = $(filter-out $(LONG),$(sort $(shell find dist/test -name '*.test.js')))
 FAST_FILES = $(SMOKE) $(filter-out $(SLOW_DIRS),$(SUITE))
 SLOW_FILES = $(filter-out $(FAST_FILES),$(SUITE))
 SAMPLE_DIRS := $(patsubst %,dist/test/system/%/%,console diagnosis package queue records registry worker) \
+	dist/test/system/memory/floods.% dist/test/system/memory/table-budget.% \
 	dist/test/tools/mutants/% dist/test/tools/sim/checkers/% dist/test/tools/sim/job-failover-%
 # The number of test files that run in parallel: two per core, because many tests spend their time waiting for clusters.
 TEST_JOBS ?= $(shell node -p 'Math.min(2 * os.availableParallelism(), 12)')

@@ -10,7 +10,7 @@ import { readStoredProcesses, rejectAbandonedReplicas } from '../src/lib/storage
 import { cleaningThread } from './wiring/cleaning-thread.ts'
 import { compressionThread, searchThread, validationThread } from './wiring/compression-thread.ts'
 import { startBroker } from './server.ts'
-import { heapLimitBytes, memoryLimitBytes } from '../src/lib/os/memory-limit.ts'
+import { heapLimitBytes, memoryLimitBytes, restrainHeapGrowth } from '../src/lib/os/memory-limit.ts'
 
 export const brokerProgram: NodeProgram<typeof BROKER_KEYS> = {
   kind: 'broker',
@@ -20,6 +20,7 @@ export const brokerProgram: NodeProgram<typeof BROKER_KEYS> = {
       rejectAbandonedReplicas(await readStoredProcesses(disk, config['data.dir']), 1)
   },
   start: async (config, ports, httpAddress) => {
+    restrainHeapGrowth(memoryLimitBytes())
     const broker = await startBroker(config, ports, {
       httpAddress,
       findLocalHost,

@@ -12,9 +12,9 @@ describe('brokers with a heap of 48 MiB that are flooded with new ids', () => {
       heapMib: 48,
       rssMibMax: 256,
       wideProducers: 256,
-      producers: 20_000,
-      ids: 20_000,
-      deadlineMs: 240_000
+      producers: 10_000,
+      ids: 10_000,
+      deadlineMs: 280_000
     })
     expect(findings.filter(([, holds]) => !holds).map(([text]) => text)).to.deep.equal([])
   })

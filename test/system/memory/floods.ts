@@ -33,12 +33,16 @@ const STEADY_INTERVAL_MS = 50
 
 export async function floods(size: Floods): Promise<readonly Finding[]> {
   const cluster = await startCluster(size)
-  const deadline = setTimeout(() => cluster.killAll(), size.deadlineMs)
+  const late: Finding[] = []
+  const deadline = setTimeout(() => {
+    late.push([`the nodes were killed after ${size.deadlineMs} ms`, false])
+    cluster.killAll()
+  }, size.deadlineMs)
   try {
     await using weir = await connect({ bootstrap: cluster.bootstrap })
     await weir.admin.createTopic({ name: FLOODED, partitions: PARTITIONS, replicationFactor: BROKERS })
     await weir.admin.createTopic({ name: 'steady', partitions: 2, replicationFactor: BROKERS })
-    return await measure(size, cluster, weir)
+    return [...(await measure(size, cluster, weir)), ...late]
   } finally {
     clearTimeout(deadline)
     cluster.killAll()
