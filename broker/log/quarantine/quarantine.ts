@@ -13,6 +13,7 @@ import {
   parseEntryName,
   QUARANTINE_DIR,
   QUARANTINE_KINDS,
+  UNDATED_FILE,
   type EntryName,
   type Manifest,
   type QuarantineKind
@@ -23,6 +24,8 @@ import type { FreeSpace } from '../directory/free-space.ts'
 import { copyRange, fileBytes, linkFile } from './file-copy.ts'
 
 export const QUARANTINE_ENTRIES_MAX = 20_000
+/** An undated entry keeps its name, which is in the server log, if the time in it is this close to the agreed one. */
+const DATE_TOLERANCE_MS = 5 * 60_000
 const LOW_SPACE = 'low disk space'
 
 export interface QuarantineLimits {
@@ -61,6 +64,8 @@ interface Source {
 
 interface Entry extends EntryName {
   readonly bytes: number
+  /** See `UNDATED_FILE`. Such an entry does not expire. */
+  readonly isUndated: boolean
 }
 
 export class Quarantine {
@@ -94,11 +99,13 @@ export class Quarantine {
     const sources = await measureSources(disk, files, ranges)
     if (sources.length === 0) return
     const source = topic === undefined ? baseName(sources[0]!.path) : partitionDirName(topic, partition ?? 0)
+    const isUndated = this.#deps.clock.agreedMs() === undefined
     const name = await this.#reserveName(source, kind)
     const path = `${this.#dir}/${name}`
     const sourceBytes = sources.reduce((sum, { bytes }) => sum + bytes, 0)
     try {
       await disk.makeDir(path)
+      if (isUndated) await (await disk.open(`${path}/${UNDATED_FILE}`, { create: true })).close()
       let bytes = 0
       for (const one of sources) {
         if (await this.#store(one, `${path}/${baseName(one.path)}`, kind)) bytes += one.bytes
@@ -168,7 +175,7 @@ export class Quarantine {
       await this.#scan()
       const { retentionMs } = quarantineLimits
       const oldestMs = (clock.agreedMs() ?? 0) - retentionMs
-      const order = ({ createdMs, kind }: Entry) => (createdMs <= oldestMs ? -1 : rank(kind))
+      const order = ({ createdMs, isUndated, kind }: Entry) => (!isUndated && createdMs <= oldestMs ? -1 : rank(kind))
       let totalBytes = 0
       for (const { bytes } of this.#entries.values()) totalBytes += bytes
       const isDue = [...this.#entries.values()].some(
@@ -184,7 +191,32 @@ export class Quarantine {
         totalBytes -= entry.bytes
       }
       metrics.gauge('weir_log_quarantine_bytes', totalBytes)
+      for (const [name, entry] of this.#entries) if (entry.isUndated) await this.#date(name, entry)
     })
+  }
+
+  /** Begins the lifetime of an entry that was made before the time was agreed, as in every log recovery. */
+  async #date(name: string, entry: Entry): Promise<void> {
+    const { clock, disk, logger } = this.#deps
+    const agreedMs = clock.agreedMs()
+    if (agreedMs === undefined) return
+    const isWrong = Math.abs(agreedMs - entry.createdMs) > DATE_TOLERANCE_MS
+    const dated = isWrong ? await this.#reserveName(entry.source, entry.kind) : name
+    const [from, path] = [`${this.#dir}/${name}`, `${this.#dir}/${dated}`]
+    try {
+      if (isWrong) {
+        await disk.rename(from, path)
+        await this.#syncs[0]!.sync()
+        logger.info('renamed quarantined log data to the agreed time', { from, path })
+      }
+      await disk.remove(`${path}/${UNDATED_FILE}`)
+    } catch (error) {
+      if (!(error instanceof DiskError && isOutOfSpace(error))) throw error
+    } finally {
+      this.#writing.delete(dated)
+      // The next scan loads it again.
+      this.#entries.delete(name)
+    }
   }
 
   async #delete(name: string, { bytes, kind }: Entry, reason: string): Promise<void> {
@@ -213,16 +245,18 @@ export class Quarantine {
     const parsed = parseEntryName(name)
     if (parsed === undefined) return undefined
     const path = `${this.#dir}/${name}`
-    let bytes = 0
+    let [bytes, isUndated] = [0, false]
     try {
-      for (const file of await disk.list(path)) {
+      const files = await disk.list(path)
+      isUndated = files.includes(UNDATED_FILE)
+      for (const file of files) {
         if (file !== MANIFEST_FILE) bytes += await fileBytes(disk, `${path}/${file}`)
       }
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
       logger.warn('failed to measure quarantined log data', { code: error.code, path: error.path })
     }
-    return { ...parsed, bytes }
+    return { ...parsed, bytes, isUndated }
   }
 }
 

@@ -1,11 +1,13 @@
 // The layout of a broker's quarantine. Each entry is a directory that holds removed log files and a manifest. The
-// broker manages an entry by its name alone, so a corrupt manifest does not shorten its lifetime.
+// broker manages an entry by file names alone, so a corrupt manifest does not shorten its lifetime.
 
 import { decodeCheckedJson, encodeCheckedJson } from './checked-json.ts'
 
 /** This is not a valid name for a partition directory, so earlier releases ignore it. */
 export const QUARANTINE_DIR = 'quarantine'
 export const MANIFEST_FILE = 'manifest'
+/** An empty file in an entry whose name has a time that the cluster had not agreed on. */
+export const UNDATED_FILE = 'undated'
 
 /**
  * The kinds of entries, in the order in which they are deleted to free space:

@@ -6,8 +6,10 @@ import { FreeSpace } from '../../../../broker/log/directory/free-space.ts'
 import type { PartitionLog } from '../../../../broker/log/partition-log.ts'
 import { Quarantine, QUARANTINE_ENTRIES_MAX } from '../../../../broker/log/quarantine/quarantine.ts'
 import { decodeManifest, entryName, type QuarantineKind } from '../../../../src/lib/storage/quarantine-format.ts'
+import { ClusterClock } from '../../../../src/lib/time/cluster-clock.ts'
 import type { MemoryDisk } from '../../../../src/testing/memory-disk.ts'
 import { CrashingDisk, NEVER, type CrashPoint } from '../../../support/crashing-disk.ts'
+import { clockOf } from '../../../support/fake-time.ts'
 import { createDataDirFixture, createLogFixture, orders, outline, quickDisk, rawLog, readAll } from './log-fixture.ts'
 import { batch, DIR } from './samples.ts'
 
@@ -16,6 +18,7 @@ const FILE = `${DIR}/00000000000000000000.log`
 const SMALL = { segmentBytes: 2 * batch(0).length }
 const ALL = '0-0@0 1-1@0 2-2@0 3-3@0 4-4@0'
 const KIB = 1024
+const YEAR_MS = 365 * 86_400_000
 const OPTIONS = { quarantine: 'unclean election' }
 
 const kept = (disk: MemoryDisk) => outline(rawLog(disk, ROOT))
@@ -113,7 +116,7 @@ describe('quarantine', () => {
     const copies = () => disk.view().filter(({ path }) => path.startsWith(ROOT) && path.endsWith('.log'))
     const kinds = () => copies().map(({ path }) => /\.(\w+)\//.exec(path)![1])
     const discarded = () => metrics.counts.get('weir_log_quarantine_discarded_bytes_total') ?? 0
-    return { discarded, disk, logger, time, quarantineLimits, space, quarantine, keep, leaveFree, copies, kinds }
+    return { deps, discarded, disk, logger, time, quarantineLimits, space, quarantine, keep, leaveFree, copies, kinds }
   }
 
   it('frees space before the disk counts as full, and deletes committed records last', async () => {
@@ -149,6 +152,26 @@ describe('quarantine', () => {
     await keep('committed')
     expect([kinds(), discarded()]).to.deep.equal([[], 24 * KIB])
   })
+
+  for (const errorMs of [-YEAR_MS, 0, YEAR_MS]) {
+    it(`keeps an entry for its lifetime if recovery made it by a clock that was ${errorMs} ms off`, async () => {
+      const { deps, disk, kinds, space, time } = create()
+      const machine = clockOf({ monotonicMs: () => time.monotonicMs(), wallMs: () => time.wallMs() + errorMs })
+      const clock = new ClusterClock(machine)
+      const start = () => new Quarantine({ ...deps, clock }, space)
+      await start().keep({ kind: 'committed', reason: 'test', files: [FILE] })
+      const restarted = start()
+      await restarted.prune()
+      clock.follow({ agreed: true, timeMs: time.wallMs() })
+      await restarted.prune()
+      await time.advance(9_000)
+      await start().prune()
+      expect(kinds()).to.deep.equal(['committed'])
+      await time.advance(2_000)
+      await start().prune()
+      expect(await disk.list(ROOT)).to.deep.equal([])
+    })
+  }
 
   it('keeps to log.quarantine.retention.bytes, deleting the oldest entry of a kind first', async () => {
     const { copies, keep, quarantine, quarantineLimits } = create()
