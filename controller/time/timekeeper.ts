@@ -36,7 +36,7 @@ export interface TimekeeperDependencies {
     readonly leadership: { readonly leaderId: number }
     readonly image: { readonly brokers: ReadonlyMap<number, NodeAddress> }
   }
-  controllers(): readonly NodeAddress[]
+  readonly controllers: () => readonly NodeAddress[]
 }
 
 interface Report {
@@ -98,6 +98,7 @@ export class Timekeeper {
     // Until a new leader is active, its metadata may lack brokers.
     if (!this.#deps.controller.isActive) return
     const last = this.#reports.get(keyOf(node))
+    if (last?.machineId !== undefined && last.machineId !== reading?.machineId) this.#invalidate(last.machineId)
     const isKnown =
       last?.machineId === reading?.machineId && nowMs - (last?.receivedMs ?? -Infinity) <= READING_VALID_MS
     const report = isKnown ? last! : { machineId: reading?.machineId, time: new RemoteTime(), receivedMs: nowMs }
@@ -105,6 +106,11 @@ export class Timekeeper {
     if (reading !== undefined) report.time.report(reading.timeMs, nowMs)
     this.#reports.set(keyOf(node), report)
     if (!isKnown || !clock.time.agreed || nowMs - this.#decidedMs >= DECISION_INTERVAL_MS) this.#decide(nowMs)
+  }
+
+  /** A machine that has restarted has a new id, and would vote again through the last readings of its other nodes. */
+  #invalidate(machineId: number): void {
+    for (const report of this.#reports.values()) if (report.machineId === machineId) report.receivedMs = -Infinity
   }
 
   #decide(nowMs: number): void {
