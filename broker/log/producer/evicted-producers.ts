@@ -41,7 +41,10 @@ export class EvictedProducers {
     const range = this.find(producerId(bytes, at))
     if (range === undefined) return false
     // After a failed batch, Kafka clients resend the batches that followed it in a new epoch, with new sequence numbers.
-    if (producerEpoch(bytes, at) === range.epoch && baseSequence(bytes, at) > range.sequence) return false
+    // The sequence numbers that other producers have used in that epoch say nothing about those batches.
+    const isComparable = range.epoch === 0 || range.firstId === range.lastId
+    if (isComparable && producerEpoch(bytes, at) === range.epoch && baseSequence(bytes, at) > range.sequence)
+      return false
     const newest = maxTimestamp(bytes, at)
     return (
       Math.min(baseTimestamp(bytes, at), newest) <= range.lastTimestamp && (isStamped || newest >= range.firstTimestamp)

@@ -137,6 +137,21 @@ describe('an evicted producer', () => {
     }
   })
 
+  it('is recognized in a new epoch that another evicted producer has reached', () => {
+    const { flood, partition, store, write } = brokerFor(10)
+    const state = partition()
+    for (const sequence of [0, 1, 2]) write(state, { id: 1, sequence, timestamp: 1 })
+    write(state, { id: 2, timestamp: 2, isTransactional: true })
+    const commit = { type: 'COMMIT', coordinatorEpoch: 1, producerId: 2, producerEpoch: 1, timestamp: 2 } as const
+    store(state, buildControlBatch(commit), 2)
+    flood(state, 3, 500)
+    // Once its first batch has failed, the Java client renumbers the other two.
+    const retries = [{ sequence: 0 }, { epoch: 1, sequence: 0 }, { epoch: 1, sequence: 1 }]
+    expect(retries.map((retry) => verdict(state, { id: 1, timestamp: 1, ...retry }))).to.deep.equal(
+      retries.map(() => SUSPECT)
+    )
+  })
+
   it('can continue, as can an old producer that is new to the partition', () => {
     const { flood, partition } = brokerFor(10)
     const state = partition()
