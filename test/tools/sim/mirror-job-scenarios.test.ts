@@ -118,7 +118,8 @@ describe('simulated mirrors: job states', () => {
       expect(await list(target, 'retrying')).to.have.nested.property('[0].attempts', 3)
       const dueAt = async ({ weir }: MirrorSide) =>
         (await weir.admin.describeJob('q', { ...PARTITION, offset: 1 })).dueAt!
-      expect(await dueAt(target)).to.be.closeTo(await dueAt(source), 5)
+      // A deferral runs on the leader's monotonic clock, which drifts from the cluster's time by up to 1% here.
+      expect(await dueAt(target)).to.be.closeTo(await dueAt(source), 100)
       await worker.close()
     }))
 
