@@ -44,7 +44,8 @@ export async function restoreStates<Holder>(
 ): Promise<Result<RecordStates<Holder>>> {
   const { clock, logger, partition } = deps
   // Due times, backoffs and the reset position would otherwise be read by a clock that may be wrong.
-  while (clock.agreedMs() === undefined && !deps.isClosed()) await sleep(deps.timers, RETRY_MS)
+  while (clock.agreedMs() === undefined && clock.isUnopposed?.() !== true && !deps.isClosed())
+    await sleep(deps.timers, RETRY_MS)
   const state = stored.length === 0 ? await firstState(deps) : decodeDeliveryState(stored)
   if (!state.ok) return state
   const { endOffset, leaderEpoch } = state.value

@@ -15,10 +15,12 @@ export interface TimeFacts {
   readonly silentMachines: number
   /** The largest difference between two clocks that still allows a first agreement. */
   readonly spreadMaxMs: number
+  /** True once the silent machines are no longer expected soon. */
+  readonly hasWaited: boolean
 }
 
 /** An agreed time changes only as far as needed so that no majority is ahead of it or behind it. */
-export function decideTime({ current, readings, silentMachines, spreadMaxMs }: TimeFacts): ClusterTime {
+export function decideTime({ current, hasWaited, readings, silentMachines, spreadMaxMs }: TimeFacts): ClusterTime {
   const nodesByMachine = new Map<number, number>()
   for (const { machineId } of readings) nodesByMachine.set(machineId, (nodesByMachine.get(machineId) ?? 0) + 1)
   const machines = nodesByMachine.size
@@ -34,6 +36,7 @@ export function decideTime({ current, readings, silentMachines, spreadMaxMs }: T
   if (current.agreed) {
     return hasQuorum ? { agreed: true, timeMs: Math.min(Math.max(current.timeMs, earliestMs), latestMs) } : current
   }
-  const agreed = hasQuorum && latestMs - earliestMs <= spreadMaxMs
-  return { agreed, timeMs: agreed ? earliestMs : latestMs }
+  const isClose = latestMs - earliestMs <= spreadMaxMs
+  if (isClose && hasQuorum) return { agreed: true, timeMs: earliestMs }
+  return { agreed: false, timeMs: latestMs, ...(isClose && hasWaited && { unopposed: true }) }
 }

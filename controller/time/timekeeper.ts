@@ -13,8 +13,8 @@ import { decideTime } from './decide-time.ts'
 const READING_VALID_MS = 15_000
 /** Once the time is agreed, it is decided again at most this often. */
 const DECISION_INTERVAL_MS = 50
-/** How long after its first decision a controller expects nodes that it has never heard from. */
-const STARTUP_MS = 5 * 60_000
+/** How long a controller waits for a quorum before it lets queues start by the clocks that it has. */
+const QUORUM_WAIT_MS = 60_000
 /**
  * How far apart two clocks may be for a first agreement. The limit grows while no third clock decides between them,
  * because two machines without time synchronization must also agree in the end.
@@ -127,18 +127,19 @@ export class Timekeeper {
     const next = decideTime({
       current,
       readings,
-      silentMachines: this.#countSilentMachines(nodes, waitedMs < STARTUP_MS),
+      silentMachines: this.#countSilentMachines(nodes),
+      hasWaited: waitedMs >= QUORUM_WAIT_MS,
       spreadMaxMs: Math.min(SPREAD.initialMs + SPREAD.growthPerMs * waitedMs, SPREAD.maxMs)
     })
     // Setting the same time again would lose its fraction of a millisecond each time.
-    if (next.agreed === current.agreed && next.timeMs === current.timeMs) return
+    if (current.agreed && next.timeMs === current.timeMs) return
     clock.set(next)
     const stepMs = Math.round(next.timeMs - current.timeMs)
     if (current.agreed && Math.abs(stepMs) > REPORTED_MS_MIN) logger.warn('cluster time stepped', { stepMs })
   }
 
   /** A node that has never reported is assumed to share a machine only with the nodes that have its host. */
-  #countSilentMachines(nodes: readonly TimedNode[], isStarting: boolean): number {
+  #countSilentMachines(nodes: readonly TimedNode[]): number {
     const machinesByHost = new Map<string, number>()
     const [silent, reporting] = [new Set<number | string>(), new Set<number>()]
     for (const node of nodes) {
@@ -149,7 +150,7 @@ export class Timekeeper {
       silent.add(machineId)
       if (reading !== undefined) reporting.add(machineId)
     }
-    for (const node of isStarting ? nodes : []) {
+    for (const node of nodes) {
       if (!this.#reports.has(keyOf(node)) && !machinesByHost.has(hostOf(node))) silent.add(hostOf(node))
     }
     return silent.size - reporting.size

@@ -112,7 +112,7 @@ groups:
         for: 10m
         labels: { severity: critical }
         annotations:
-          summary: A node has no agreed time, so nothing expires there and queues wait.
+          summary: A node has no agreed time, so nothing expires there and queues may wait.
           description: '{{ $labels.instance }} has not learned a time that most machines agree on.'
           next_step: Run `weir cluster health`, which names the nodes that are down and the clocks that differ.
           runbook: docs/monitoring.md#clocks

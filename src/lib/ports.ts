@@ -30,6 +30,8 @@ export interface Clock {
    * deletes, expires or starts something at a stored time must wait for this value.
    */
   agreedMs(): number | undefined
+  /** True if no time is agreed only because machines stay down. Queues then start, but still nothing expires. */
+  isUnopposed?(): boolean
   /** Returns the time on this machine's own clock, which may be years off. */
   machineMs(): number
   /** The same for all processes that read one machine's clock. */

@@ -101,7 +101,7 @@ export interface ClusterHealth {
 
 /** How well the clocks of the cluster's machines agree. */
 export interface ClockHealth {
-  /** False if too few machines have reported matching clocks. Until they do, nothing expires and queues wait. */
+  /** False if too few machines have reported matching clocks. Until they do, nothing expires and queues may wait. */
   readonly agreed: boolean
   /** `kind` is `broker` or `controller`. `skewMs` is negative for a clock that is behind the cluster's time. */
   readonly skewed: readonly { readonly kind: string; readonly id: number; readonly skewMs: number }[]

@@ -149,11 +149,11 @@ export const HEALTH_FINDINGS = {
     category: 'problem',
     severity: 'error',
     meaning:
-      'Too few machines have reported matching [clocks](monitoring.md#clocks), so nothing expires and queues wait',
+      'Too few machines have reported matching [clocks](monitoring.md#clocks), so nothing expires and queues may wait',
     alerts: ['WeirTimeNotAgreed'],
     describe: () => ({
-      text: 'the machines have not agreed on the time, so nothing expires and queues wait',
-      remedy: 'start the nodes that are down, or correct the clock that is wrong'
+      text: 'the machines have not agreed on the time, so nothing expires and queues may wait',
+      remedy: 'start or decommission the nodes that are down, or correct the clock that is wrong'
     })
   },
   'disk-hung': {

@@ -18,6 +18,8 @@ export interface ClusterTime {
   readonly timeMs: number
   /** If false, the time is the latest plausible one, which suits timestamps but not deletions. */
   readonly agreed: boolean
+  /** True if too few machines have reported for a long time, and their clocks match. */
+  readonly unopposed?: boolean | undefined
 }
 
 /** Replaces a node's `Clock` port, so that all of its components read the cluster's time. */
@@ -26,6 +28,7 @@ export class ClusterClock implements Clock {
   /** Undefined while this node has only its machine's clock. */
   #cluster: RemoteTime | undefined
   #isAgreed = false
+  #isUnopposed = false
 
   constructor(machine: Clock) {
     this.#machine = machine
@@ -45,6 +48,10 @@ export class ClusterClock implements Clock {
     return this.#isAgreed ? this.wallMs() : undefined
   }
 
+  isUnopposed(): boolean {
+    return this.#isUnopposed
+  }
+
   machineMs(): number {
     return this.#machine.wallMs()
   }
@@ -54,7 +61,8 @@ export class ClusterClock implements Clock {
   }
 
   get time(): ClusterTime {
-    return { timeMs: this.#clusterMs ?? this.machineMs(), agreed: this.#isAgreed }
+    const timeMs = this.#clusterMs ?? this.machineMs()
+    return this.#isUnopposed ? { timeMs, agreed: this.#isAgreed, unopposed: true } : { timeMs, agreed: this.#isAgreed }
   }
 
   /** Follows the active controller. `time` is undefined if that runs release 0.5, where each node trusts its machine. */
@@ -67,9 +75,10 @@ export class ClusterClock implements Clock {
   }
 
   /** An agreed time is never given up for one that is not. */
-  set({ agreed, timeMs }: ClusterTime): void {
+  set({ agreed, timeMs, unopposed = false }: ClusterTime): void {
     if (this.#isAgreed && !agreed) return
     this.#isAgreed = agreed
+    this.#isUnopposed = unopposed
     this.#cluster = new RemoteTime()
     this.#cluster.report(timeMs, this.monotonicMs())
   }

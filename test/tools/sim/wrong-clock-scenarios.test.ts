@@ -3,6 +3,7 @@
 import { expect } from 'chai'
 
 import type { Weir } from '../../../src/client/types.ts'
+import { noop } from '../../../src/lib/base/async.ts'
 import { SimCluster, type SimClusterOptions } from './cluster.ts'
 import { drain, numbered, produce } from './scenario-records.ts'
 import type { SimNode } from './sim-node.ts'
@@ -136,6 +137,36 @@ describe('wrong clock scenarios', () => {
       for (const node of wrong) node.clock.errorMs = 0
       await fixture.world.sleep(10_000)
       expect((await findings(fixture)).join()).not.to.match(/clock|the time/)
+    }))
+
+  it('deletes nothing if the machine with the wrong clock starts minutes before the others', () =>
+    withRecords({ controllers: 1, hosts: [1, 2, 3] }, async (fixture) => {
+      const { cluster, world } = fixture
+      const wrong = cluster.nodesBeside(cluster.node('c1'))
+      for (const node of cluster.nodes) node.losePower()
+      for (const node of wrong) node.clock.errorMs = YEAR_MS
+      await world.sleep(2_000)
+      for (const node of cluster.nodes) {
+        node.start()
+        await world.sleep(node === wrong.at(-1) ? 310_000 : 20_000)
+      }
+      expect(await stored(fixture)).to.deep.equal(INTACT)
+    }))
+
+  it('starts a queue after a restart of one of two machines, while the other stays down', () =>
+    withRecords({ controllers: 1, hosts: [1, 1, 1, 2], brokers: 4 }, async (fixture) => {
+      const { cluster, weir, world } = fixture
+      const running = cluster.nodesBeside(cluster.node('c1'))
+      cluster.node('b4').kill()
+      await world.sleep(5_000)
+      for (const node of cluster.nodes) node.losePower()
+      await world.sleep(2_000)
+      for (const node of running) node.start()
+      let started = 0
+      const worker = weir.worker({ group: 'jobs', topics: ['t'], onWarning: noop }, () => void started++)
+      expect(await world.until(() => started === VALUES.length, 90_000), 'all jobs started').to.equal(true)
+      expect((await findings(fixture)).join()).to.include('have not agreed on the time')
+      await worker.close()
     }))
 
   it('follows a laptop that has slept, even with brokers down, and accepts its first write', () =>

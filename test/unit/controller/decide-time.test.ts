@@ -8,9 +8,14 @@ import { decideTime } from '../../../controller/time/decide-time.ts'
 const UNAGREED = { agreed: false, timeMs: 0 }
 
 /** Each item of `machines` lists the clocks of one machine's nodes. */
-function decide(current: typeof UNAGREED, machines: readonly (readonly number[])[], silentMachines = 0) {
+function decide(
+  current: typeof UNAGREED,
+  machines: readonly (readonly number[])[],
+  silentMachines = 0,
+  hasWaited = false
+) {
   const readings = machines.flatMap((times, machineId) => times.map((timeMs) => ({ machineId, timeMs })))
-  return decideTime({ current, readings, silentMachines, spreadMaxMs: 10 })
+  return decideTime({ current, readings, silentMachines, hasWaited, spreadMaxMs: 10 })
 }
 
 describe('decideTime', () => {
@@ -33,6 +38,11 @@ describe('decideTime', () => {
     expect([decide(UNAGREED, [[900]]).agreed, decide(UNAGREED, [[900, 900]], 1).agreed]).to.deep.equal([false, false])
     expect([decide(current, [[900]]), decide(current, [[900, 900]], 1)]).to.deep.equal([current, current])
     expect(decide(current, [[900, 900]]).timeMs).to.equal(900)
+  })
+
+  it('calls matching clocks without a quorum unopposed after the wait, but never agreed', () => {
+    expect(decide(UNAGREED, [[900, 900]], 1, true)).to.deep.equal({ agreed: false, timeMs: 900, unopposed: true })
+    expect(decide(UNAGREED, [[100], [900]], 0, true)).to.deep.equal({ agreed: false, timeMs: 900 })
   })
 
   it('never lets one of several machines move an agreed time beyond the other clocks', () => {
