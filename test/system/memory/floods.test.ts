@@ -16,6 +16,7 @@ describe('brokers with a heap of 48 MiB that are flooded with new ids', () => {
       ids: 10_000,
       deadlineMs: 280_000
     })
-    expect(findings.filter(([, holds]) => !holds).map(([text]) => text)).to.deep.equal([])
+    const failed = findings.filter(([, holds]) => !holds).map(([text]) => text)
+    expect(failed, failed.join('; ')).to.deep.equal([])
   })
 })
