@@ -1,7 +1,7 @@
 // Tests the rules by which the active controller decides the cluster's time.
 
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 import { decideTime } from '../../../controller/time/decide-time.ts'
 
