@@ -87,6 +87,8 @@ export class PartitionLeader {
   readonly #deps: PartitionLeaderDependencies
   /** Sends an ISR proposal. The result arrives through `imageChanged` or `onIsrRejected`. */
   readonly #proposeIsr: (isr: readonly number[]) => void
+  /** The one follower that this leader makes copy its log again because of a late start. */
+  #refusedId: number | undefined
   readonly #followers = new Map<number, FollowerSyncState>()
   /** The values of `#followers`. A search of this short list touches less memory than a lookup in the map. */
   #followerList: readonly FollowerSyncState[] = []
@@ -458,7 +460,8 @@ export class PartitionLeader {
   async #checkStart(follower: FollowerSyncState, start: number): Promise<void> {
     const { index: partition, log, topic } = this.#partition
     follower.isCheckingStart = true
-    const isIncomplete = await lacksRetainedRecords(log, start)
+    // A second such follower suggests an interrupted trim. Clearing it too could leave this log as the only copy.
+    const isIncomplete = (await lacksRetainedRecords(log, start)) && (this.#refusedId ??= follower.id) === follower.id
     follower.isCheckingStart = false
     if (this.#findFollower(follower.id) !== follower) return
     follower.refusedStart = isIncomplete ? start : -1

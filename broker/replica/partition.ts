@@ -50,7 +50,7 @@ export class Partition {
   needsKeys = false
   /** The committed records that this replica has refused to truncate, until a leader has them or they are removed. */
   conflict: MissingRecords | undefined
-  /** The highest log start offset that this replica has seen on a leader, itself included, since it was opened. */
+  /** The highest log start offset that this replica knows to have come from a leader, itself included. */
   confirmedLogStart = 0
   /** Set while the leader rejects producers and mirrors. See `HoldLimiter`. */
   heldWrites: HeldWrites | undefined

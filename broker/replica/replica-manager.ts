@@ -4,6 +4,7 @@
 
 import { forEachYielding, SerialQueue, sleep } from '../../src/lib/base/async.ts'
 import { ErrorCode } from '../../src/lib/base/error-code.ts'
+import { supports } from '../../src/lib/base/features.ts'
 import { getOrCreate } from '../../src/lib/base/maps.ts'
 import type { BrokerConfig } from '../../src/lib/config/keys.ts'
 import { isRetainedBy } from '../../src/lib/metadata/deleted-topics.ts'
@@ -446,6 +447,7 @@ export class ReplicaManager {
       deps: this.#partitionDeps
     })
     partition.needsKeys = configs.needsKeys
+    if (supports(image, 'leaderRetention')) partition.confirmedLogStart = log.logStartOffset
     const byIndex = getOrCreate(this.#hosted, change.topicId, () => new Map<number, Partition>())
     byIndex.set(change.partition, partition)
     this.#hostedList = undefined

@@ -15,6 +15,8 @@ const EXPIRY_MARGIN_MS = 60_000
 export async function lacksRetainedRecords(log: PartitionLog, followerStart: number): Promise<boolean> {
   // In every release, only the leader moves the log start of a tiered log.
   if (log.retention.isTiered) return false
+  // When a tier is discarded, each replica starts at its own first segment.
+  if (followerStart <= (log.tier.head?.discardedOffset ?? 0)) return false
   const { nowMs, retentionBytes, retentionMs, segments } = log.retention.input
   const bytesAfter = segments.reduce((sum, one) => sum + (one.nextOffset > followerStart ? one.sizeBytes : 0), 0)
   if (retentionBytes >= 0 && bytesAfter >= retentionBytes) return false

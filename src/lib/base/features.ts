@@ -88,7 +88,9 @@ export const FEATURE_LEVELS = {
   /** A coordinator keeps a member that has detached from its stream until its session expires. */
   subscriberHandover: 5,
   /** A stored batch may have a timestamp outside ±(2^53−1). */
-  wideTimestamps: 5
+  wideTimestamps: 5,
+  /** No follower applies retention on its own, so the log start offset that a replica has stored came from a leader. */
+  leaderRetention: 5
 } as const
 
 /** True if the finalized level of a metadata image includes `feature`. */

@@ -161,6 +161,23 @@ describe("a follower whose log starts after its leader's", () => {
       expect(replicaOf(3) === follower).to.equal(true)
     }))
 
+  it('keeps its log after a restart, if it alone had learned of a trim', () =>
+    withTopic({}, async ({ node, replicaOf, restart, starts, world }) => {
+      replicaOf(3).followLogStart(7)
+      node(1).kill()
+      await world.sleep(5_000)
+      for (const id of [3, 1]) await restart(id)
+      expect(starts()).to.deep.equal([0, 0, 7])
+    }))
+
+  it('keeps its log if the other follower is already copying its own again', () =>
+    withTopic({}, async ({ deleteOn, starts, state, world }) => {
+      const deleted = Promise.all([deleteOn(2, 7), deleteOn(3, 7)])
+      expect(await world.until(() => state().isr.length === 1, 2_000), 'the leader was alone').to.equal(false)
+      await deleted
+      expect(starts()).to.have.members([0, 0, 7])
+    }))
+
   it('stays in sync if the records that it lacks have expired', () =>
     withTopic({ 'retention.ms': '20000' }, async ({ deleteOn, starts, state, weir, world }) => {
       await world.sleep(15_000)
