@@ -20,7 +20,7 @@ const rejections = new WeakMap<object, StatusObject>()
 
 /** Must run before grpc-js reads the headers. */
 export function checkRecipient(stream: ServerHttp2Stream, headers: IncomingHttpHeaders, own: NodeIdentity): void {
-  const mismatch = findMismatch(readRecipientHeaders(headers), own)
+  const mismatch = findMismatch(readRecipientHeaders(headers), headers[':path'] ?? '', own)
   if (mismatch === undefined) return
   rejections.set(stream, statusOfMismatch(mismatch, headers[':path'] ?? ''))
   headers[':path'] = MISDIRECTED_PATH

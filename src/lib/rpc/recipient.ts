@@ -9,6 +9,8 @@ import { NetworkError, type Method, type Network, type NodeIdentity, type Peer, 
 /** Stands for the UUID of a cluster that was formed below feature level 5. */
 export const NO_CLUSTER_UUID = 'none'
 const QUOTED_CHARS_MAX = 80
+/** Plain gRPC clients call these without a recipient, and would give up after a controller's UNIMPLEMENTED. */
+const BROKER_PATHS = /^\/weir\.v1\.(Records\/|Queues\/Work$)/
 
 type NodeKind = 'broker' | 'controller'
 
@@ -35,8 +37,9 @@ export interface Mismatch {
   readonly reason: string
 }
 
-export function findMismatch(recipient: Recipient, own: NodeIdentity): Mismatch | undefined {
-  const { clusterId, clusterUuid, node } = recipient
+export function findMismatch(recipient: Recipient, path: string, own: NodeIdentity): Mismatch | undefined {
+  const { clusterId, clusterUuid } = recipient
+  const node = recipient.node || (BROKER_PATHS.test(path) ? 'broker' : '')
   if (clusterId && clusterId !== own.clusterId) {
     const reason = `the address belongs to cluster ${own.clusterId}, not to cluster ${quoted(clusterId)}`
     return { isOtherCluster: true, reason }

@@ -125,7 +125,7 @@ function open(
   const { maxMessageBytes, direct, errors, handlers } = deps
   const [path = '', target = '', ...authorization] = text.split(' ')
   const { address: dialled, recipient } = splitRecipient(target)
-  const mismatch = deps.identity && findMismatch(recipient, deps.identity())
+  const mismatch = deps.identity && findMismatch(recipient, path, deps.identity())
   if (mismatch !== undefined) {
     reject(connection, statusOfMismatch(mismatch, path))
     return undefined

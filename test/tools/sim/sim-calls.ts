@@ -76,7 +76,7 @@ class SimCaller implements Caller {
 }
 
 function findMisdirection({ path, recipient }: AnyMethod, { identity }: Service): NetworkError | undefined {
-  const mismatch = recipient && identity && findMismatch(recipient, identity())
+  const mismatch = identity && findMismatch(recipient ?? {}, path, identity())
   return mismatch && misdirectedError(path, mismatch)
 }
 

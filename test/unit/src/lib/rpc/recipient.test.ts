@@ -149,4 +149,15 @@ describe('the recipient of', () => {
     expect(await call('prod')).to.equal(null)
     expect(executed).to.have.length(2)
   })
+
+  it('a call that only brokers serve is a broker, so that a plain client retries after reaching a controller', async () => {
+    await listen(FIRST, { ...OWN, node: 'controller-1' })
+    const client = new Client(`${FIRST}:${port}`, credentials.createInsecure())
+    opened.push(client)
+    const error = await new Promise<ServiceError | null>((resolve) => {
+      client.makeUnaryRequest(methods.records.publish.path, () => Buffer.alloc(0), String, {}, resolve)
+    })
+    expect(error).to.include({ code: status.UNAVAILABLE })
+    expect(error!.details).to.include('belongs to controller 1, not to a broker')
+  })
 })
