@@ -52,7 +52,7 @@ export function conditionsOf(observation: ClusterObservation): Condition[] {
     ...disconnectedPairs(probes),
     ...holdProblems(probes),
     ...partitionProblems(cluster),
-    ...(cluster.health.clocks?.agreed === false ? [condition('time-not-agreed')] : []),
+    ...(cluster.health.clocks?.agreed === false ? [condition('time-not-agreed', cluster.health.clocks.skewed)] : []),
     ...warningsOf(metadata),
     ...noticesOf(observation)
   ]
@@ -206,14 +206,30 @@ function noticesOf({ metadata, probes }: ClusterObservation): Condition[] {
   ]
   for (const { id, node } of probes) {
     if (node?.strayReplicas !== undefined) notices.push(condition('stray-replicas', id, node.strayReplicas))
-    for (const table of node?.fullTables ?? []) notices.push(condition('table-full', id, table))
+    notices.push(...tableNotices(id, node))
   }
-  for (const node of clocks?.skewed ?? []) notices.push(condition('clock-wrong', node))
+  for (const node of wrongClocks(clocks)) notices.push(condition('clock-wrong', node))
   if (colocated > 0) notices.push(condition('colocated-replicas', colocated))
   if (singleHostIsr > 0) notices.push(condition('single-host-isr', singleHostIsr))
   for (const message of retentionMismatches?.messages ?? []) notices.push(condition('retention-mismatch', message))
   if (stoppedMirrorTopics > 0) notices.push(condition('mirror-stopped', stoppedMirrorTopics))
   return notices
+}
+
+/** Returns the notices about the tables and the clock of one broker. */
+export function noticesOfBroker({ metadata, probes }: ClusterObservation, id: number): Condition[] {
+  const isOwn = (node: { readonly kind: string; readonly id: number }) => node.kind === 'broker' && node.id === id
+  const clocks = wrongClocks(metadata?.cluster.health.clocks).filter(isOwn)
+  return [...tableNotices(id, probes.find(isOwn)?.node), ...clocks.map((node) => condition('clock-wrong', node))]
+}
+
+function tableNotices(id: number, node: NodeProbe['node']): Condition[] {
+  return (node?.fullTables ?? []).map((table) => condition('table-full', id, table))
+}
+
+/** Without an agreed time, skews are measured from the latest clocks, which may be the wrong ones. */
+function wrongClocks(clocks: ClusterDescription['health']['clocks']) {
+  return clocks?.agreed === true ? clocks.skewed : []
 }
 
 export function bucketNotices(probes: readonly NodeProbe[]): Condition[] {

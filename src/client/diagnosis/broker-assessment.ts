@@ -1,6 +1,6 @@
 // Derives the explanation of a broker from what `broker-observer.ts` collects. This module performs no I/O.
 
-import { brokerNotices, bucketNotices, problemsOfBroker } from '../admin/health-assessment.ts'
+import { brokerNotices, bucketNotices, noticesOfBroker, problemsOfBroker } from '../admin/health-assessment.ts'
 import { classify } from '../findings/catalog.ts'
 import type { Diagnosis, Finding, PartitionListing } from '../types.ts'
 import type { BrokerObservation } from './broker-observer.ts'
@@ -46,6 +46,7 @@ export function assessBroker(observation: BrokerObservation): Diagnosis {
       : []),
     ...(described?.full === true ? [fullDisk(observation)] : []),
     ...problems.filter(({ code }) => !REPLACED.has(code)).map(conditionFinding),
+    ...(health === undefined ? [] : noticesOfBroker(health.observation, id).map(conditionFinding)),
     ...assessBrokerHolds(id, health),
     ...partitionFindings(observation, state === 'active')
   ].map((finding) => ({ ...finding, broker: id }))

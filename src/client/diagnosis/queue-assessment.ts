@@ -8,9 +8,10 @@ import type { Diagnosis, Finding, QueueDescription, QueuePartition } from '../ty
 import { assessDeadKeys, assessDelivery } from './delivery-assessment.ts'
 import { conclude, mergePartitions } from './findings.ts'
 import { undescribed } from './group-assessment.ts'
+import { healthFindings } from './health-findings.ts'
 import { assessQueueHolds } from './hold-assessment.ts'
 import { assessJobLosses } from './loss-assessment.ts'
-import type { QueueObservation } from './queue-observer.ts'
+import { hasIdleWorkers, type QueueObservation } from './queue-observer.ts'
 import { assessTransaction } from './topic-assessment.ts'
 import { command, count, durationText, sentence } from './wording.ts'
 
@@ -36,6 +37,9 @@ export function assessQueue(observation: QueueObservation): Diagnosis {
   const findings = [
     ...losses,
     ...assessQueueHolds(queue, observation.health),
+    ...(hasIdleWorkers(queue) ? healthFindings(observation.health) : []).filter(
+      ({ code }) => code === 'time-not-agreed'
+    ),
     ...assessWorkers(queue),
     ...assessDelivery(queue),
     ...assessDeadKeys(queue),

@@ -22,7 +22,7 @@ export interface QueueObservation {
   readonly nowMs: number
   /** The unacknowledged losses, which outlive their queue. */
   readonly jobLosses?: readonly JobLoss[]
-  /** Collected only if the queue holds records or could not be described. */
+  /** Collected only if the queue holds records, has idle workers despite ready jobs, or could not be described. */
   readonly health: HealthReport | undefined
   readonly skipped: readonly SkippedCheck[]
 }
@@ -34,7 +34,7 @@ export async function observeQueue(client: ClusterClient, admin: Admin, group: s
   const isDescribed = !(description instanceof WeirError)
   const held = isDescribed ? description.partitions.filter(({ behindTransaction = 0 }) => behindTransaction > 0) : []
   const needsHealth = isDescribed
-    ? description.partitions.some(({ heldBytes = 0 }) => heldBytes > 0)
+    ? hasIdleWorkers(description) || description.partitions.some(({ heldBytes = 0 }) => heldBytes > 0)
     : description.retriable
   const health = needsHealth ? await checks.health() : undefined
   return {
@@ -47,6 +47,11 @@ export async function observeQueue(client: ClusterClient, admin: Admin, group: s
     health,
     skipped: checks.skipped
   }
+}
+
+/** True if jobs are ready, but no worker runs one. */
+export function hasIdleWorkers({ inFlight, paused, ready, workerCount }: QueueDescription): boolean {
+  return workerCount > 0 && ready > 0 && inFlight === 0 && !paused
 }
 
 /** Asks a broker instead of the controller, so that the check works without a quorum. */

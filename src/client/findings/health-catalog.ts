@@ -151,10 +151,14 @@ export const HEALTH_FINDINGS = {
     meaning:
       'Too few machines have reported matching [clocks](monitoring.md#clocks), so nothing expires and queues may wait',
     alerts: ['WeirTimeNotAgreed'],
-    describe: () => ({
-      text: 'the machines have not agreed on the time, so nothing expires and queues may wait',
-      remedy: 'start or decommission the nodes that are down, or correct the clock that is wrong'
-    })
+    describe: (skewed: readonly SkewedClock[]) => {
+      const differences = skewed.map((node) => skewText(node, 'the other running nodes')).join('; ')
+      const detail = differences === '' ? '' : ` (${differences}; either side may be wrong)`
+      return {
+        text: `the machines have not agreed on the time${detail}, so nothing expires and queues may wait`,
+        remedy: 'start or decommission the nodes that are down, or correct the clock that differs from the real time'
+      }
+    }
   },
   'disk-hung': {
     category: 'problem',
@@ -422,8 +426,8 @@ export const HEALTH_FINDINGS = {
     severity: 'warning',
     meaning: "A node's [clock](monitoring.md#clocks) is more than 2 s from the cluster's time",
     alerts: ['WeirClockSkew'],
-    describe: ({ id, kind, skewMs }: { readonly kind: string; readonly id: number; readonly skewMs: number }) => ({
-      text: `the clock of ${kind} ${id} is ${durationText(Math.abs(skewMs))} ${skewMs > 0 ? 'ahead of' : 'behind'} the cluster's time`,
+    describe: (node: SkewedClock) => ({
+      text: `the clock of ${skewText(node, "the cluster's time")}`,
       remedy: 'check the time synchronization (NTP) of its machine'
     })
   },
@@ -528,4 +532,14 @@ function outageEffect(internalTopic: string): string {
   if (DEAD_JOBS_NAMES.includes(internalTopic)) return 'queues cannot store dead jobs'
   if (internalTopic === SCHEMAS_TOPIC) return 'clients cannot register schemas'
   return `${internalTopic === OFFSETS_TOPIC ? 'consumer groups' : 'transactional producers'} cannot commit`
+}
+
+interface SkewedClock {
+  readonly kind: string
+  readonly id: number
+  readonly skewMs: number
+}
+
+function skewText({ id, kind, skewMs }: SkewedClock, reference: string): string {
+  return `${kind} ${id} is ${durationText(Math.abs(skewMs))} ${skewMs > 0 ? 'ahead of' : 'behind'} ${reference}`
 }
