@@ -35,6 +35,7 @@ describe('the removal of secrets', () => {
       'https://host:port',
       'file:///var/a@b/c',
       'auth.token:3',
+      'auth.token:3:1234567',
       'max.message.bytes=1000',
       'invalid token: it has expired',
       'expected USER:PASSWORD or "Bearer TOKEN"',
