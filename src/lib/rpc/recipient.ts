@@ -49,7 +49,7 @@ export function findMismatch(recipient: Recipient, path: string, own: NodeIdenti
       return { isOtherCluster: false, reason: `${nodeText(own.node)} has not loaded its metadata yet` }
     const reason =
       `the address belongs to cluster ${own.clusterId} with the UUID ${own.clusterUuid}, not ${quoted(clusterUuid)}: ` +
-      'it was restored or re-created, or two clusters have the same cluster.id'
+      'if it was restored or re-created, restart this client; otherwise two clusters have the same cluster.id'
     return { isOtherCluster: true, reason }
   }
   if (node && node !== own.node && !own.node.startsWith(`${node}-`)) {

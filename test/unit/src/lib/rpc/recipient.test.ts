@@ -94,7 +94,10 @@ describe('the recipient of', () => {
         const wrong = [
           [{ ...OWN, clusterId: 'test' }, 'cluster prod, not to cluster test'],
           [{ ...OWN, clusterId: 'a b/\n' }, 'cluster prod, not to cluster a?b??'],
-          [{ ...OWN, clusterUuid: 'u2' }, 'with the UUID u1, not u2'],
+          [
+            { ...OWN, clusterUuid: 'u2' },
+            'with the UUID u1, not u2: if it was restored or re-created, restart this client'
+          ],
           [{ ...OWN, node: 'broker-10' }, 'broker 1, not to broker 10'],
           [{ node: 'controller-1' }, 'broker 1, not to controller 1'],
           [{ node: 'controller' }, 'broker 1, not to a controller']
