@@ -1,7 +1,7 @@
 // Collects the clock readings of the other nodes. The active controller sets the cluster's time from them, and a standby
 // follows the active controller, so that the time survives a failover.
 
-import { parseAddress } from '../../src/lib/base/address.ts'
+import { isLoopback, parseAddress } from '../../src/lib/base/address.ts'
 import type { NodeAddress } from '../../src/lib/config/keys.ts'
 import type { Logger } from '../../src/lib/ports.ts'
 import type { ClockHealth } from '../../src/lib/rpc/messages.ts'
@@ -127,7 +127,7 @@ export class Timekeeper {
     const next = decideTime({
       current,
       readings,
-      silentMachines: this.#countSilentMachines(nodes),
+      silentMachines: this.#countSilentMachines(nodes, waitedMs >= READING_VALID_MS),
       hasWaited: waitedMs >= QUORUM_WAIT_MS,
       spreadMaxMs: Math.min(SPREAD.initialMs + SPREAD.growthPerMs * waitedMs, SPREAD.maxMs)
     })
@@ -138,8 +138,11 @@ export class Timekeeper {
     if (current.agreed && Math.abs(stepMs) > REPORTED_MS_MIN) logger.warn('cluster time stepped', { stepMs })
   }
 
-  /** A node that has never reported is assumed to share a machine only with the nodes that have its host. */
-  #countSilentMachines(nodes: readonly TimedNode[]): number {
+  /**
+   * A node that has never reported is assumed to share a machine only with the nodes that have its host. A host may be a
+   * gateway to several machines, so that is not assumed until every running node has had time to report.
+   */
+  #countSilentMachines(nodes: readonly TimedNode[], haveAllReported: boolean): number {
     const machinesByHost = new Map<string, number>()
     const [silent, reporting] = [new Set<number | string>(), new Set<number>()]
     for (const node of nodes) {
@@ -151,7 +154,9 @@ export class Timekeeper {
       if (reading !== undefined) reporting.add(machineId)
     }
     for (const node of nodes) {
-      if (!this.#reports.has(keyOf(node)) && !machinesByHost.has(hostOf(node))) silent.add(hostOf(node))
+      const host = hostOf(node)
+      const isShared = machinesByHost.has(host) && (haveAllReported || isLoopback(node.address))
+      if (!this.#reports.has(keyOf(node)) && !isShared) silent.add(host)
     }
     return silent.size - reporting.size
   }

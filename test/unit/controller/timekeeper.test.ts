@@ -28,4 +28,22 @@ describe('Timekeeper', () => {
     for (const id of brokers.keys()) report(id, 8, YEAR_MS)
     expect(clock.time).to.deep.equal({ agreed: true, timeMs: time.wallMs() })
   })
+
+  it('waits for the nodes that share an advertised host, which may be a gateway to several machines', async () => {
+    const time = new FakeTime()
+    const clock = new ClusterClock(time)
+    const brokers = new Map([1, 2, 3].map((id) => [id, { id, address: `gateway:909${id}` }]))
+    const timekeeper = new Timekeeper({
+      nodeId: 1,
+      clock,
+      logger: new FakeLogger(),
+      controller: { isActive: true, leadership: { leaderId: 1 }, image: { brokers } },
+      controllers: () => [{ id: 1, address: 'controller:9090' }]
+    })
+    timekeeper.receiveFromBroker(1, clock.reading)
+    expect(clock.agreedMs()).to.equal(undefined)
+    await time.advance(15_000)
+    timekeeper.receiveFromBroker(1, clock.reading)
+    expect(clock.agreedMs()).to.equal(time.wallMs())
+  })
 })
