@@ -1,7 +1,8 @@
 // Sets the clocks of a drill's nodes wrong, through a file that preload.ts reads in each of them.
 
-import { renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+
+import { writeOutputFile } from '../../lib/os/output-file.ts'
 
 export const CLOCK_PRELOAD = new URL('./preload.js', import.meta.url)
 
@@ -10,7 +11,5 @@ export function clockErrorFile(nodeDir: string): string {
 }
 
 export function setClockError({ dir }: { readonly dir: string }, errorMs: number): void {
-  const file = clockErrorFile(dir)
-  writeFileSync(`${file}.tmp`, String(errorMs))
-  renameSync(`${file}.tmp`, file)
+  writeOutputFile(clockErrorFile(dir), String(errorMs), { ifExists: 'replace' })
 }

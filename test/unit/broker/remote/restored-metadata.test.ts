@@ -175,6 +175,7 @@ describe('the repairs of restored groups', () => {
       leaderEpoch: -1,
       metadata: '',
       commitTimestamp,
+      provisionalSinceMs: undefined,
       expireTimestamp: -1,
       topicId: 'a'.repeat(32)
     }

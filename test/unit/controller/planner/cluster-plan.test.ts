@@ -155,6 +155,7 @@ describe('cluster plans', () => {
     cluster.setIsr([1, 4])
     expect(planOf(cluster, replace).moves).to.deep.equal([])
     cluster.brokers(5).run({ kind: 'applyPlannedMoves', moves: planOf(cluster, replace).moves })
+    cluster.run({ kind: 'startQueuedMoves', concurrentMax: 8, full: [] })
     cluster.setIsr([1, 4, 5])
     expect(cluster.partition().replicas).to.have.members([1, 4, 5])
   })
