@@ -68,7 +68,8 @@ function redactWhole(value: string): string {
   if (LOGIN_MODULE.test(value)) return HIDDEN
   const scheme = /^[\w+.-]{1,30}:\/\//.exec(value)?.[0]
   if (scheme !== undefined) return scheme + redactUrl(value.slice(scheme.length))
-  const [assignment, name = ''] = /^([\w.-]{1,200})(?:\s*=|(?<=\..*):(?!\d{1,5}(?::\d{1,16})?$))/.exec(value) ?? []
+  const [assignment, name = ''] =
+    /^([\w.-]{1,200})(?:\s*=|(?<=\..*|password):(?!\d{1,5}(?::\d{1,16})?$))/.exec(value) ?? []
   if (assignment !== undefined && isSecretName(name)) return assignment + HIDDEN
   return hasUserInfo(value) ? HIDDEN + value.slice(value.lastIndexOf('@')) : value
 }

@@ -73,7 +73,7 @@ describe('the request in the audit log', () => {
     patternType: 'LITERAL',
     permission: 'ALLOW'
   }
-  const set = [{ key: 'k', value: 'v'.repeat(400) }]
+  const set = [{ key: 'log.level', value: 'v'.repeat(400) }]
   const status = { code: 0 }
   const response = {
     topics: [],

@@ -15,6 +15,10 @@ import { expectNoSecret, plantedSecrets } from '../../../../support/planted-secr
 const planted = plantedSecrets('example.test:9000')
 
 describe('the removal of secrets', () => {
+  it('hides a password after a colon that was typed for an equals sign', () => {
+    expect(redactValue('password:made-up')).to.equal('password:[hidden]')
+  })
+
   it('keeps the rest of the text', () => {
     const cases = [
       ['cannot reach https://id:pw@host:1/a, retrying', 'cannot reach https://[hidden]@host:1/a, retrying'],
