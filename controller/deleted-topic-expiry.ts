@@ -1,13 +1,13 @@
 // Purges deleted topics when their grace period ends. It has no timer while there are none.
 
 import type { MetadataImage } from '../src/lib/metadata/image.ts'
-import type { Clock, Timer, Timers } from '../src/lib/ports.ts'
+import type { NodeClock, Timer, Timers } from '../src/lib/ports.ts'
 import type { CommandOf } from './state/commands.ts'
 
 const CHECK_MS = 1_000
 
 export interface DeletedTopicExpiryDependencies {
-  readonly clock: Clock
+  readonly clock: NodeClock
   readonly timers: Timers
   image(): MetadataImage
   submit(command: CommandOf<'purgeExpiredTopics'>): void

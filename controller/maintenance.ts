@@ -4,7 +4,7 @@
 import { WeirError } from '../src/lib/base/error-code.ts'
 import { ErrorBoundary, type BoundaryDependencies } from '../src/lib/error-boundary.ts'
 import type { MetadataDelta } from '../src/lib/metadata/delta.ts'
-import type { Clock, Logger, Metrics } from '../src/lib/ports.ts'
+import type { NodeClock, Logger, Metrics } from '../src/lib/ports.ts'
 import type { ActiveController } from './active-controller.ts'
 import { AutoBalancer, type BalanceSettings } from './balancing/auto-balancer.ts'
 import { Balancer } from './balancing/balancer.ts'
@@ -25,7 +25,7 @@ export interface MaintenanceDependencies extends BoundaryDependencies {
   readonly clusterId: string
   /** A random id for the case that this controller forms the cluster. */
   readonly clusterUuid?: string
-  readonly clock: Clock
+  readonly clock: NodeClock
   readonly logger: Logger
   readonly metrics: Metrics
   readonly sessionTimeoutMs: number

@@ -21,7 +21,7 @@ import { yieldToEventLoop } from '../../src/lib/base/async.ts'
 import { Priority } from '../../src/lib/base/scheduler.ts'
 import { ErrorBoundary, INTERNAL_ERROR, type BoundaryDependencies } from '../../src/lib/error-boundary.ts'
 import type { MetadataImage } from '../../src/lib/metadata/image.ts'
-import type { Clock, Logger, Metrics, Random } from '../../src/lib/ports.ts'
+import type { NodeClock, Logger, Metrics, Random } from '../../src/lib/ports.ts'
 import {
   baseOffset,
   isControl,
@@ -45,7 +45,7 @@ export interface CoordinatorRuntimeDependencies<R, S extends Shard<R>> extends B
   readonly codec: RecordCodec<R>
   /** Set if records are rarely overwritten, so that replaying all of them is faster than finding the latest ones. */
   readonly hasFewOverwrites?: true
-  readonly clock: Clock
+  readonly clock: NodeClock
   readonly random: Random
   readonly logger: Logger
   readonly metrics: Metrics

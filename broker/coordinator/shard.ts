@@ -5,7 +5,7 @@ import type { Result } from '../../src/lib/base/error-code.ts'
 import type { ProducerIdAndEpoch } from '../../src/lib/base/producer-id-and-epoch.ts'
 import type { MetadataDelta } from '../../src/lib/metadata/delta.ts'
 import type { MetadataImage } from '../../src/lib/metadata/image.ts'
-import type { Clock, Logger, Metrics, Random, Timers } from '../../src/lib/ports.ts'
+import type { NodeClock, Logger, Metrics, Random, Timers } from '../../src/lib/ports.ts'
 
 /**
  * The in-memory state of one partition, held by the partition's leader. Only `replay` may change durable state, so two
@@ -47,7 +47,7 @@ export interface ShardWrite {
 export interface ShardContext<R> {
   readonly partition: number
   readonly leaderEpoch: number
-  readonly clock: Clock
+  readonly clock: NodeClock
   /** Timers that never fire after the shard has stopped. */
   readonly timers: Timers
   readonly random: Random

@@ -2,7 +2,7 @@
 // idle log needs no work until its oldest records expire.
 
 import { forEachYielding, Semaphore } from '../../src/lib/base/async.ts'
-import type { Clock, Timers } from '../../src/lib/ports.ts'
+import type { NodeClock, Timers } from '../../src/lib/ports.ts'
 import type { HostedLog } from './hosted-log.ts'
 
 /** The maximum number of recently changed logs that one call to `checkFiles` checks. */
@@ -13,7 +13,7 @@ const ROUTINE_CHECKS = 8
 const TIER_CHECKS = 64
 
 export class LogMaintenance {
-  readonly #ports: { readonly clock: Clock; readonly timers: Timers }
+  readonly #ports: { readonly clock: NodeClock; readonly timers: Timers }
   /** All logs, ordered from least to most recently checked. */
   readonly #all = new Set<HostedLog>()
   /** The logs whose changes are not yet reflected in the other sets. A busy log changes twice for each batch. */
@@ -32,7 +32,7 @@ export class LogMaintenance {
   readonly #tierChecks = new Semaphore(TIER_CHECKS)
   #isDeleting = false
 
-  constructor(ports: { readonly clock: Clock; readonly timers: Timers }) {
+  constructor(ports: { readonly clock: NodeClock; readonly timers: Timers }) {
     this.#ports = ports
   }
 

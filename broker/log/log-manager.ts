@@ -6,7 +6,7 @@ import { forEachYielding, noop } from '../../src/lib/base/async.ts'
 import { BackgroundTask } from '../../src/lib/base/background-task.ts'
 import {
   DiskError,
-  type Clock,
+  type NodeClock,
   type Disk,
   type DiskSpace,
   type Logger,
@@ -55,7 +55,7 @@ export interface LogManagerOptions {
   readonly nodeId: number
   readonly clusterId: string
   readonly disk: Disk
-  readonly clock: Clock
+  readonly clock: NodeClock
   readonly timers: Timers
   /** Searches very large batches by timestamp. By default, this runs on the event loop. */
   readonly search?: SearchBatches | undefined

@@ -5,7 +5,7 @@
 //
 // See src/lib/storage/batch-format.ts for the rules on offset gaps.
 
-import type { Clock, Disk, Logger, Metrics } from '../../src/lib/ports.ts'
+import type { NodeClock, Disk, Logger, Metrics } from '../../src/lib/ports.ts'
 import { decodeAborted } from '../../src/lib/storage/aborted-index.ts'
 import {
   GAP_INDEX_SUFFIX,
@@ -61,7 +61,7 @@ export interface LoadDependencies {
   readonly epochJournal: EpochJournal
   readonly producerTable?: ProducerTable | undefined
   readonly quarantine: Pick<Quarantine, 'keep'>
-  readonly clock: Clock
+  readonly clock: NodeClock
   readonly logger: Logger
   readonly metrics: Metrics
   /** Returns true once feature level 4 is finalized. See `LogLayout.segments`. */

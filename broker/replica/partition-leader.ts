@@ -3,7 +3,7 @@
 
 import { assert } from '../../src/lib/base/assert.ts'
 import { eligibleOf, type PartitionImage } from '../../src/lib/metadata/image.ts'
-import type { Clock, Logger, Timer, Timers } from '../../src/lib/ports.ts'
+import type { NodeClock, Logger, Timer, Timers } from '../../src/lib/ports.ts'
 import type { AppendOrigin, AppendResult, PartitionLog } from '../log/partition-log.ts'
 import { CopyWriter } from './copy-writer.ts'
 import { lacksRetainedRecords } from './replication/follower-start.ts'
@@ -37,7 +37,7 @@ export interface LeaderView {
 
 export interface PartitionLeaderDependencies {
   readonly brokerId: number
-  readonly clock: Clock
+  readonly clock: NodeClock
   readonly timers: Timers
   readonly logger: Logger
   readonly waiterLimit: WaiterLimit

@@ -3,7 +3,7 @@
 import { sleep } from '../../src/lib/base/async.ts'
 import { ErrorCode, ok, type Result } from '../../src/lib/base/error-code.ts'
 import type { DataLoss } from '../../src/lib/metadata/data-loss.ts'
-import type { Clock, Logger, Timers } from '../../src/lib/ports.ts'
+import type { NodeClock, Logger, Timers } from '../../src/lib/ports.ts'
 import {
   decodeDeliveryState,
   PageKind,
@@ -22,7 +22,7 @@ import type { StatePages } from './state-pages.ts'
 export interface InitialStateDependencies {
   readonly partition: Partition
   readonly reset: ShareGroupSettings['autoOffsetReset']
-  readonly clock: Clock
+  readonly clock: NodeClock
   readonly timers: Timers
   readonly logger: Logger
   /** The losses of the coordinator's partition. */

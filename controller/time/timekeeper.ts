@@ -2,6 +2,7 @@
 // follows the active controller, so that the time survives a failover.
 
 import { isLoopback, parseAddress } from '../../src/lib/base/address.ts'
+import { LogThrottle } from '../../src/lib/base/log-throttle.ts'
 import type { NodeAddress } from '../../src/lib/config/keys.ts'
 import type { Logger } from '../../src/lib/ports.ts'
 import type { ClockHealth } from '../../src/lib/rpc/messages.ts'
@@ -20,6 +21,7 @@ const QUORUM_WAIT_MS = 60_000
  * because two machines without time synchronization must also agree in the end.
  */
 const SPREAD = { initialMs: 10_000, growthPerMs: 10, maxMs: 3_600_000 }
+const SKEW_LOG_MS = 10 * 60_000
 /** Skews and steps beyond this are reported. */
 const REPORTED_MS_MIN = 2_000
 
@@ -52,6 +54,7 @@ export class Timekeeper {
   readonly #reports = new Map<string, Report>()
   #firstDecisionMs: number | undefined
   #decidedMs = -Infinity
+  readonly #skewLog = new LogThrottle<string>(SKEW_LOG_MS)
 
   constructor(deps: TimekeeperDependencies) {
     this.#deps = deps
@@ -108,6 +111,14 @@ export class Timekeeper {
     if (!isKnown || !clock.time.agreed || nowMs - this.#decidedMs >= DECISION_INTERVAL_MS) this.#decide(nowMs)
   }
 
+  #logSkews(nowMs: number): void {
+    const { agreed, skewed = [] } = this.describe() ?? {}
+    for (const { id, kind, skewMs } of skewed) {
+      if (this.#skewLog.allows(`${kind}-${id}`, nowMs))
+        this.#deps.logger.warn('clock skew detected', { kind, id, skewMs, isTimeAgreed: agreed })
+    }
+  }
+
   /** A machine that has restarted has a new id, and would vote again through the last readings of its other nodes. */
   #invalidate(machineId: number): void {
     for (const report of this.#reports.values()) if (report.machineId === machineId) report.receivedMs = -Infinity
@@ -132,8 +143,8 @@ export class Timekeeper {
       spreadMaxMs: Math.min(SPREAD.initialMs + SPREAD.growthPerMs * waitedMs, SPREAD.maxMs)
     })
     // Setting the same time again would lose its fraction of a millisecond each time.
-    if (current.agreed && next.timeMs === current.timeMs) return
-    clock.set(next)
+    if (!current.agreed || next.timeMs !== current.timeMs) clock.set(next)
+    this.#logSkews(nowMs)
     const stepMs = Math.round(next.timeMs - current.timeMs)
     if (current.agreed && Math.abs(stepMs) > REPORTED_MS_MIN) logger.warn('cluster time stepped', { stepMs })
   }

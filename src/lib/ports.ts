@@ -25,6 +25,10 @@ export interface Clock {
    * timestamps. On a node, it is the cluster's time (see src/lib/time/cluster-clock.ts).
    */
   wallMs(): number
+}
+
+/** The clock of a broker or controller. */
+export interface NodeClock extends Clock {
   /**
    * Returns `wallMs()`, or undefined while that may be one machine's wrong time, as after a node's start. Whatever
    * deletes, expires or starts something at a stored time must wait for this value.
@@ -663,7 +667,7 @@ export interface Metrics {
 
 /** All external dependencies of `startController` and `startBroker`. */
 export interface Ports {
-  readonly clock: Clock
+  readonly clock: NodeClock
   readonly timers: Timers
   readonly random: Random
   readonly disk: Disk

@@ -3,7 +3,7 @@
 // Before each timer fires, all work that takes no virtual time is completed: promises, `soon` callbacks, and the
 // operations of the in-memory disks and stores, which use `soon` and `io`.
 
-import type { Clock, Timer, Timers } from '../../src/lib/ports.ts'
+import type { NodeClock, Timer, Timers } from '../../src/lib/ports.ts'
 
 /** The default timeout of `until` and `result`, in ms of virtual time. */
 const LIMIT_MS = 60_000
@@ -20,7 +20,7 @@ class FakeTimer implements Timer {
   }
 }
 
-export class FakeTime implements Clock, Timers {
+export class FakeTime implements NodeClock, Timers {
   #nowMs = 1_000
   #lastId = 0
   readonly #timers = new Set<FakeTimer>()
@@ -145,6 +145,6 @@ export class FakeTime implements Clock, Timers {
 }
 
 /** Returns a clock whose time is always agreed. */
-export function clockOf({ monotonicMs, wallMs }: Pick<Clock, 'monotonicMs' | 'wallMs'>): Clock {
+export function clockOf({ monotonicMs, wallMs }: Pick<NodeClock, 'monotonicMs' | 'wallMs'>): NodeClock {
   return { monotonicMs, wallMs, agreedMs: wallMs, machineMs: wallMs }
 }

@@ -12,7 +12,7 @@ import { Fifo } from '../../../src/lib/base/fifo.ts'
 import { principalText, type Principal } from '../../../src/lib/base/principal.ts'
 import { TaskQueue } from '../../../src/lib/base/task-queue.ts'
 import { streamBoundary } from '../../../src/lib/error-boundary.ts'
-import { stream, unary, type Caller, type Handler, type MessageStream } from '../../../src/lib/ports.ts'
+import { stream, unary, type Caller, type Handler, type MessageStream, type NodeClock } from '../../../src/lib/ports.ts'
 import type {
   FetchPartition,
   FetchRequest as WireFetch,
@@ -57,6 +57,7 @@ const FORM_BATCHES = 1
 const NO_BYTES = new Uint8Array(0)
 
 export interface DataServiceDependencies extends FetchDependencies, ProduceDependencies {
+  readonly clock: NodeClock
   readonly fetchBytesMax: number
   readonly fetchWaitMsMax: number
   readonly produceBytesMax: number

@@ -3,7 +3,7 @@
 
 import { assert } from '../../../src/lib/base/assert.ts'
 import { noop } from '../../../src/lib/base/async.ts'
-import { DiskError, type Clock, type Logger } from '../../../src/lib/ports.ts'
+import { DiskError, type NodeClock, type Logger } from '../../../src/lib/ports.ts'
 import { CLEANED_SUFFIX } from '../../../src/lib/storage/file-names.ts'
 import type { LogOffsets } from '../../../src/lib/storage/replica-state.ts'
 import type { Removal } from '../cleanup/hold.ts'
@@ -25,7 +25,7 @@ export interface LogCompactionDependencies
     Pick<DurabilityDependencies, 'saveReplicaState'> {
   readonly topic: string
   readonly partition: number
-  readonly clock: Clock
+  readonly clock: NodeClock
   readonly logger: Logger
   readonly files: FilePool
   readonly epochJournal: EpochJournal

@@ -1,7 +1,7 @@
 // Manages the producer snapshot files next to the segments of a log. Each file holds the producer state as of the
 // offset in its name. A snapshot may have a mirror (see start-snapshot.ts), and exists for as long as either file does.
 
-import type { Clock, Logger } from '../../../src/lib/ports.ts'
+import type { NodeClock, Logger } from '../../../src/lib/ports.ts'
 import {
   MIRROR_SUFFIX,
   offsetFileName,
@@ -18,7 +18,7 @@ import type { LogLocation } from '../clear-marker.ts'
 import type { ProducerState } from './producer-state.ts'
 
 export interface SnapshotDependencies extends LogLocation {
-  readonly clock: Clock
+  readonly clock: NodeClock
   /** The journal is enabled from feature level 3 on. */
   readonly epochJournal: { readonly isEnabled: boolean }
   readonly logger: Logger

@@ -6,7 +6,7 @@
 // their transactions are tracked. No check ever sees their sequence numbers or epochs.
 
 import { err, ok, type Err, type Result } from '../../../src/lib/base/error-code.ts'
-import type { Clock } from '../../../src/lib/ports.ts'
+import type { NodeClock } from '../../../src/lib/ports.ts'
 import {
   baseOffset,
   baseSequence,
@@ -144,7 +144,7 @@ export class ProducerState implements TableMember {
    * Returns the time at which to record an activity. With this machine's own clock, which may be far behind, producers
    * would expire as soon as the time is agreed. Activities until then get the first agreed time that this method sees.
    */
-  stampMs(clock: Pick<Clock, 'agreedMs'>): number {
+  stampMs(clock: Pick<NodeClock, 'agreedMs'>): number {
     const nowMs = clock.agreedMs()
     if (nowMs === undefined) return UNKNOWN_MS
     if (this.#hasUnknownTimes) {

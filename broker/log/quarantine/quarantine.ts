@@ -4,7 +4,14 @@
 // crash therefore leaves the data in the log, in the quarantine, or in both.
 
 import { SerialQueue } from '../../../src/lib/base/async.ts'
-import { DiskError, isOutOfSpace, type Clock, type Disk, type Logger, type Metrics } from '../../../src/lib/ports.ts'
+import {
+  DiskError,
+  isOutOfSpace,
+  type NodeClock,
+  type Disk,
+  type Logger,
+  type Metrics
+} from '../../../src/lib/ports.ts'
 import { partitionDirName } from '../../../src/lib/storage/file-names.ts'
 import {
   encodeManifest,
@@ -39,7 +46,7 @@ export interface QuarantineDependencies {
   /** The data directory (data.dir). */
   readonly dir: string
   readonly disk: Disk
-  readonly clock: Clock
+  readonly clock: NodeClock
   readonly logger: Logger
   readonly metrics: Metrics
   readonly quarantineLimits: QuarantineLimits

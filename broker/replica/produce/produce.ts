@@ -13,7 +13,7 @@ import type { ProducerIdAndEpoch } from '../../../src/lib/base/producer-id-and-e
 import { DEAD_LETTER_ALLOWANCE_BYTES } from '../../../src/lib/base/size-limits.ts'
 import { ErrorBoundary, INTERNAL_ERROR, type BoundaryDependencies } from '../../../src/lib/error-boundary.ts'
 import { isInternalTopic } from '../../../src/lib/metadata/coordinator-topic.ts'
-import type { Clock, Metrics, Timer } from '../../../src/lib/ports.ts'
+import type { NodeClock, Metrics, Timer } from '../../../src/lib/ports.ts'
 import { DEAD_JOBS_NAMES, internalTopicFault } from '../../../src/lib/metadata/topic-name.ts'
 import { baseSequence, isTransactional, producerEpoch, producerId } from '../../../src/lib/records/batch.ts'
 import {
@@ -36,7 +36,7 @@ import type { AddOrVerifyPartition, TransactionName } from './transaction-admiss
 import { allowanceOnArrival, canWaitForThread } from './validation-queue.ts'
 
 export interface ProduceDependencies extends LookupDependencies, BoundaryDependencies {
-  readonly clock: Clock
+  readonly clock: NodeClock
   readonly metrics: Metrics
   readonly quotas: Quotas
   readonly addOrVerifyPartition: AddOrVerifyPartition
@@ -230,7 +230,7 @@ function maxMessageBytesOf({ partition, request }: Append): number {
 
 export function batchLimits(
   { config, needsKeys }: Pick<Partition, 'config' | 'needsKeys'>,
-  clock: Clock,
+  clock: NodeClock,
   maxMessageBytes = config['max.message.bytes'],
   allowsWideTimestamps = false
 ): BatchLimits {

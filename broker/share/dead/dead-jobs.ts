@@ -10,7 +10,7 @@ import { assert } from '../../../src/lib/base/assert.ts'
 import { sleep, yieldToEventLoop } from '../../../src/lib/base/async.ts'
 import { fault, type Fault } from '../../../src/lib/base/error-code.ts'
 import type { ErrorBoundary } from '../../../src/lib/error-boundary.ts'
-import type { Clock, LogFields, Metrics } from '../../../src/lib/ports.ts'
+import type { NodeClock, LogFields, Metrics } from '../../../src/lib/ports.ts'
 import { PageKind } from '../../group/share/delivery-state.ts'
 import { redrivenCounts } from '../../group/share/held-letters.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
@@ -37,7 +37,7 @@ import { UNAVAILABLE, type LetterSource, type LetterTopics, type StoredLetter } 
 import { CHUNK_ENTRIES, FIRST_CHUNK_PAGE, SpilledIndex, type OpenChunk } from './spilled-index.ts'
 
 export interface DeadJobsDependencies {
-  readonly clock: Clock
+  readonly clock: NodeClock
   readonly letters: LetterTopics
   readonly metrics: Metrics
   readonly replicas: Pick<ReplicaManager, 'jobTopics'>

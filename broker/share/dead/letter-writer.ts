@@ -6,7 +6,7 @@
 
 import { yieldToEventLoop } from '../../../src/lib/base/async.ts'
 import { ErrorCode, fault, WeirError, type Fault } from '../../../src/lib/base/error-code.ts'
-import type { Clock, Timers } from '../../../src/lib/ports.ts'
+import type { NodeClock, Timers } from '../../../src/lib/ports.ts'
 import { baseOffset, batchBytes, isControl, lastOffset } from '../../../src/lib/records/batch.ts'
 import { RecordWalker } from '../../../src/lib/records/record.ts'
 import type { FetchOutcome } from '../../replica/fetch/partition-read.ts'
@@ -18,7 +18,7 @@ import { LetterSender, type DeadOffset, type Letter } from './letter-sender.ts'
 import type { LetterSource, LetterTarget, LetterTopics } from './letter-topics.ts'
 
 export interface DeadLetterDependencies {
-  readonly clock: Clock
+  readonly clock: NodeClock
   readonly timers: Timers
   readonly letters: LetterTopics
 }

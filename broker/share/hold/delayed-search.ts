@@ -4,7 +4,7 @@
 import { noop, withTimeout, yieldToEventLoop, type Semaphore } from '../../../src/lib/base/async.ts'
 import { DUE_TIME_HEADER } from '../../../src/lib/base/due-time.ts'
 import type { ErrorBoundary } from '../../../src/lib/error-boundary.ts'
-import type { Clock } from '../../../src/lib/ports.ts'
+import type { NodeClock } from '../../../src/lib/ports.ts'
 import { batchBytes } from '../../../src/lib/records/batch.ts'
 import { batchesIn, RecordWalker } from '../../../src/lib/records/record.ts'
 import { RECORD_REMOVAL, type Hold } from '../../log/cleanup/hold.ts'
@@ -17,7 +17,7 @@ import { readDueTime } from '../schedule/scanner.ts'
 import { ignoreFault } from './queue-table.ts'
 
 export interface DelayedSearchDependencies extends Pick<DecodeDependencies, 'recompress'> {
-  readonly clock: Clock
+  readonly clock: NodeClock
   readonly boundary: ErrorBoundary
   /** Limits the concurrent reads of all searches. */
   readonly reads: Semaphore

@@ -3,7 +3,7 @@
 import { withTimeout, yieldToEventLoop } from '../../../src/lib/base/async.ts'
 import { throwIf, valueOf, WeirError, weirError, type Fault } from '../../../src/lib/base/error-code.ts'
 import { NODE } from '../../../src/lib/base/principal.ts'
-import { unary, type Clock, type Handler, type Timers } from '../../../src/lib/ports.ts'
+import { unary, type NodeClock, type Handler, type Timers } from '../../../src/lib/ports.ts'
 import { walkRecordsIn } from '../../../src/lib/records/record.ts'
 import type { InspectedShare, RequeuedShare, RequeueResult, ShareInspection } from '../../../src/lib/rpc/messages.ts'
 import { methods } from '../../../src/lib/rpc/protos.ts'
@@ -34,7 +34,7 @@ const NOTHING_REQUEUED = { handled: 0, missing: [], deleted: [], expired: 0 }
 const NO_INSPECTION = { logStartOffset: -1, highWatermark: -1, expiringOffset: -1, expiringSetting: '', loaded: null }
 
 export interface ShareLinkDependencies extends ReadDependencies {
-  readonly clock: Clock
+  readonly clock: NodeClock
   readonly timers: Timers
   readonly shares: Shares & JobViews
 }

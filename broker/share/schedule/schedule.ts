@@ -5,7 +5,7 @@ import { yieldToEventLoop } from '../../../src/lib/base/async.ts'
 import { maxDelayMs, type DelayLimits } from '../../../src/lib/base/due-time.ts'
 import { ErrorCode, fault, type Fault } from '../../../src/lib/base/error-code.ts'
 import type { ErrorBoundary } from '../../../src/lib/error-boundary.ts'
-import type { Clock, LogFields, Timer } from '../../../src/lib/ports.ts'
+import type { NodeClock, LogFields, Timer } from '../../../src/lib/ports.ts'
 import { PageKind } from '../../group/share/delivery-state.ts'
 import type { ShareGroupSettings } from '../../group/share/share-settings.ts'
 import type { Partition } from '../../replica/partition.ts'
@@ -29,7 +29,7 @@ import { scan } from './scanner.ts'
 import { UnfinishedJobs } from './unfinished-jobs.ts'
 
 export interface ScheduleDependencies {
-  readonly clock: Clock
+  readonly clock: NodeClock
   /** The memory of the parked records of all share partitions on this broker. */
   readonly parkedMemory: { usedBytes: number; maxBytes(): number }
 }

@@ -6,7 +6,7 @@ import { setImmediate as realSetImmediate } from 'node:timers'
 import { assert } from '../base/assert.ts'
 import { fromSeed } from '../base/seeded-random.ts'
 import { createScheduler } from '../base/scheduler.ts'
-import type { Clock, Random, Timer, Timers } from '../ports.ts'
+import type { NodeClock, Random, Timer, Timers } from '../ports.ts'
 
 /** The maximum delay of setTimeout. With a longer delay, Node.js fires the timer immediately. */
 const LONGEST_TIMEOUT_MS = 2 ** 31 - 1
@@ -26,7 +26,7 @@ function soon(run: () => void): void {
   setImmediate(run)
 }
 
-export function systemClock(): Clock {
+export function systemClock(): NodeClock {
   const now = () => Date.now()
   return { monotonicMs: () => performance.now(), wallMs: now, agreedMs: now, machineMs: now }
 }

@@ -1,6 +1,6 @@
 // A node's view of the time that the cluster has agreed on. See docs/internals/time.md.
 
-import type { Clock, Ports } from '../ports.ts'
+import type { NodeClock, Ports } from '../ports.ts'
 import { RemoteTime } from './remote-time.ts'
 
 /** A node uses its machine's clock while that is this close to the cluster's time. */
@@ -23,14 +23,14 @@ export interface ClusterTime {
 }
 
 /** Replaces a node's `Clock` port, so that all of its components read the cluster's time. */
-export class ClusterClock implements Clock {
-  readonly #machine: Clock
+export class ClusterClock implements NodeClock {
+  readonly #machine: NodeClock
   /** Undefined while this node has only its machine's clock. */
   #cluster: RemoteTime | undefined
   #isAgreed = false
   #isUnopposed = false
 
-  constructor(machine: Clock) {
+  constructor(machine: NodeClock) {
     this.#machine = machine
   }
 

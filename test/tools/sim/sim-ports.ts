@@ -1,7 +1,7 @@
 // The clock, timers, metrics and logger of a simulated process. They have no effect after the process has exited.
 
 import { createScheduler } from '../../../src/lib/base/scheduler.ts'
-import type { Clock, LogFields, Logger, Metrics, Random, Timer, Timers } from '../../../src/lib/ports.ts'
+import type { NodeClock, LogFields, Logger, Metrics, Random, Timer, Timers } from '../../../src/lib/ports.ts'
 import type { SimEvent } from './event-heap.ts'
 import { unit } from './links.ts'
 import type { ProcessLifetime } from './process-lifetime.ts'
@@ -60,7 +60,7 @@ export class SimClock {
    * Returns a `Clock` implementation. Its monotonic time never falls below `floor`, which is the deadline of the most
    * recently fired timer.
    */
-  port(floor: { ms: number }): Clock {
+  port(floor: { ms: number }): NodeClock {
     const read = () => this.wallMs + this.errorMs
     return {
       machineId: this.machineId,
@@ -88,7 +88,7 @@ export function timePorts(
   world: World,
   lifetime: ProcessLifetime,
   machine: SimClock
-): { readonly clock: Clock; readonly timers: Timers } {
+): { readonly clock: NodeClock; readonly timers: Timers } {
   const floor = { ms: 0 }
   let lastId = 0
   const timers: Timers = {

@@ -104,6 +104,9 @@ describe('wrong clock scenarios', () => {
       await weir.admin.alterConfigs({ scope: 'topic', name: 't' }, { set: { 'message.timestamp.type': 'CreateTime' } })
       await produce(weir, 't', ['accepted'])
       expect((await findings(fixture)).join()).to.match(new RegExp(`^the clock of broker ${leader.id} is .* behind`))
+      expect(fixture.cluster.controllers.flatMap(({ loggedProblems }) => [...loggedProblems])).to.include(
+        'clock skew detected'
+      )
       leader.clock.errorMs = 0
       await world.sleep(1_000)
       expect(await findings(fixture)).to.deep.equal([])
