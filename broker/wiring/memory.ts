@@ -10,8 +10,8 @@ import type { Ports } from '../../src/lib/ports.ts'
 const MIB = 1024 * 1024
 /** A larger budget would only let stalled clients hold more. */
 const DEFAULT_BYTES_MAX = 2048 * MIB
-/** The part of the heap limit that the young generation and an idle broker use. */
-const HEAP_RESERVED_BYTES = 48 * MIB
+/** What the young generation and a small busy broker use. V8 also gives up once the old generation stays 80% full. */
+const HEAP_RESERVED_BYTES = 64 * MIB
 const TABLE_HEAP_BYTES_MIN = 4 * MIB
 const LOG_INTERVAL_MS = 1_000
 

@@ -20,7 +20,7 @@ describe('the table budget', () => {
     expect(Object.values(CLIENT_TABLES).reduce((sum, { share }) => sum + share, 0)).to.be.at.most(SHARES_TOTAL)
     const { share } = CLIENT_TABLES.producers
     expect(new TableBudget(32 * MIB).limitBytes('producers')).to.equal(share * MIB)
-    expect(new TableBudget(2048 * MIB, tableMemory(0, 80 * MIB)).limitBytes('producers')).to.equal(share * MIB)
+    expect(new TableBudget(2048 * MIB, tableMemory(0, 96 * MIB)).limitBytes('producers')).to.equal(share * MIB)
   })
 
   it('lets a table exceed its share only with memory that no other table is entitled to', () => {
