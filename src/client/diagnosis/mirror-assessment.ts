@@ -18,7 +18,7 @@ export function assessMirror(name: string, status: MirrorStatus | WeirError): Di
   if (!caughtUp && findings.length === 0) findings.push({ ...classify('mirror-behind'), message: sentence(reason) })
   for (const same of byCause(status.warnings)) {
     const { code, needsAction } = same[0]!
-    const severity = code === 'late' || (code === 'difference' && needsAction) ? 'warning' : 'info'
+    const severity = code === 'late' || code === 'hole' || (code === 'difference' && needsAction) ? 'warning' : 'info'
     findings.push({ ...classify('mirror-difference', severity), ...merge(same) })
   }
   const summary =

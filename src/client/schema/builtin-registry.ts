@@ -7,7 +7,7 @@ import { CONFIG_FIELDS, CONFIG_PARTS, pickFields, SCHEMA_PARTS } from '../../lib
 import { withoutNulls } from '../arguments/argument-rules.ts'
 import { collect, selectRange } from './listings.ts'
 import { withRegistryChecks } from './registry-arguments.ts'
-import { registryError } from './registry-error.ts'
+import { asRegistryError, registryError } from './registry-error.ts'
 import type {
   RegisteredSchema,
   RegistryConfig,
@@ -142,7 +142,8 @@ export function builtinRegistry(callBroker: BrokerCall, random?: Random): Builti
     }
   })
   const scanSummaries = (selection: VersionSelection) => scanVersions(selection, {}, summaryOf)
-  const findIdByGuid = (guid: string) => findId(callBroker, guid)
+  const findIdByGuid = (guid: string) =>
+    findId(callBroker, guid).catch((error: unknown) => Promise.reject(asRegistryError(error)))
   return { ...checked, url: undefined, findIdByGuid, hasContracts, scanSummaries }
 }
 

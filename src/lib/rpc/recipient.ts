@@ -10,7 +10,7 @@ import { NetworkError, type Method, type Network, type NodeIdentity, type Peer, 
 export const NO_CLUSTER_UUID = 'none'
 const QUOTED_CHARS_MAX = 80
 /** Plain gRPC clients call these without a recipient, and would give up after a controller's UNIMPLEMENTED. */
-const BROKER_PATHS = /^\/weir\.v1\.(Records\/|Queues\/Work$)/
+const BROKER_PATHS = /^\/weir\.v1\.(Records\/\w+|Queues\/Work)$/
 
 type NodeKind = 'broker' | 'controller'
 

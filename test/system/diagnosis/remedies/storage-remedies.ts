@@ -1,5 +1,6 @@
 // The states of retention, compaction, buckets and mirrors for which a command is recommended.
 
+import { valueOf } from '../../../../src/lib/base/error-code.ts'
 import { expect } from 'chai'
 
 import { noop } from '../../../../src/lib/base/async.ts'
@@ -53,6 +54,23 @@ async function stoppedMirror(sim: SimulatedState): Promise<void> {
   const source = await mirrored(sim)
   await source.admin.deleteTopic('t')
   await source.create([1])
+}
+
+/** Leaves the copy as it would be if the source had skipped offset 4. */
+async function copyWithHole(sim: SimulatedState): Promise<void> {
+  const source = await mirrored(sim)
+  await sim.admin.pauseMirror('m')
+  await sim.world.sleep(1_000)
+  await source.write(3)
+  const [original, copy] = [source.cluster, sim.cluster].map(
+    (one) => one.leaderOf('t', 0).broker!.replicas.partition(one.image!.topicIdByName.get('t')!, 0)!
+  )
+  for (const offset of [3, 5]) {
+    const { bytes } = await original!.log.read({ offset, endOffset: offset + 1, maxBytes: 0, atLeastOneBatch: true })
+    valueOf(copy!.leader!.copies!.append(Buffer.from(bytes)))
+  }
+  await sim.admin.resumeMirror('m')
+  await sim.admin.waitForMirror('m', { timeoutMs: 60_000 })
 }
 
 export const STORAGE_REMEDIES: readonly SimulatedRemedy[] = [
@@ -230,6 +248,14 @@ export const STORAGE_REMEDIES: readonly SimulatedRemedy[] = [
     ask: 'explain mirror m',
     code: 'mirror-paused',
     fix: ['measurement: mirror resume']
+  },
+  {
+    state: 'a hole in a copy',
+    stage: copyWithHole,
+    ask: 'explain mirror m',
+    code: 'mirror-difference',
+    says: /skips offsets 4 to 4/,
+    fix: ['measurement: topic delete']
   },
   {
     state: 'a re-created source',
