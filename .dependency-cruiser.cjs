@@ -242,7 +242,7 @@ module.exports = {
     only(
       'broker/records/',
       'broker/(replica|cluster)/',
-      'broker/log/producer/producer-(generations|state)[.]ts$',
+      'broker/log/producer/(producer-(generations|state)|tracked-producer)[.]ts$',
       ports,
       consumer,
       'src/lib/(access|base|records|metadata|rpc)/'

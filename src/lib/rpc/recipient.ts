@@ -9,8 +9,11 @@ import { NetworkError, type Method, type Network, type NodeIdentity, type Peer, 
 /** Stands for the UUID of a cluster that was formed below feature level 5. */
 export const NO_CLUSTER_UUID = 'none'
 const QUOTED_CHARS_MAX = 80
-/** Plain gRPC clients call these without a recipient, and would give up after a controller's UNIMPLEMENTED. */
-const BROKER_PATHS = /^\/weir\.v1\.(Records\/\w+|Queues\/Work)$/
+/**
+ * The public services that only brokers have. A plain gRPC client names no recipient, and would give up after a
+ * controller's UNIMPLEMENTED. `Data` is absent, because the SDK recognizes a controller by that status.
+ */
+const BROKER_PATHS = /^\/weir\.v1\.(Groups|Queues|Records|Schemas|Transactions)\/\w+$/
 
 type NodeKind = 'broker' | 'controller'
 
