@@ -116,7 +116,8 @@ describe('live configuration', () => {
       for (let count = 0; count < 3; count++) await produce(weir, 't', ['v'.repeat(20_000)])
       await alter({ 'log.cleanup.policy': 'compact' })
       await world.sleep(1_000)
-      expect(replicas().map(({ log }) => log.compaction.isRunning)).to.deep.equal([true, true, true])
+      // The followers wait for the leader.
+      expect(replicas().filter(({ log }) => log.compaction.isRunning)).to.have.length(1)
       await alter({ 'log.cleaner.io.max.bytes.per.second': '100MB' })
       await world.sleep(1_000)
       expect(replicas().map(({ log }) => log.compaction.cleanedOffset)).to.deep.equal([2, 2, 2])

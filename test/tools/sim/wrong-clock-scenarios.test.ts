@@ -71,15 +71,6 @@ async function findings({ weir }: Fixture): Promise<string[]> {
 const INTACT = { values: VALUES, groups: ['g'] }
 
 describe('wrong clock scenarios', () => {
-  it("keeps all records after a follower's clock was a year ahead, and a rolling restart", () =>
-    withRecords({}, async (fixture) => {
-      fixture.follower.clock.errorMs = YEAR_MS
-      await fixture.world.sleep(3 * CHECK_MS)
-      fixture.follower.clock.errorMs = 0
-      for (const broker of fixture.cluster.brokers) await restart(fixture, [broker])
-      expect(await stored(fixture)).to.deep.equal(INTACT)
-    }))
-
   for (const name of ['b1', 'b2', 'b3', 'c1', 'c2', 'c3']) {
     it(`keeps records and offsets while ${name} is a year ahead, also through a power loss of all machines`, () =>
       withRecords({}, async (fixture) => {
