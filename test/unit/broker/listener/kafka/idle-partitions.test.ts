@@ -91,7 +91,13 @@ async function startSessions() {
     const { image, ports, replicas } = broker
     const limits = { fetchBytesMax: 2 ** 20, fetchWaitMsMax: WAIT_MS }
     const { run } = fetchHandler({ ...ports, ...limits, access, image, replicas, sessions, brokerId: 1 })
-    const client = { principal: ANONYMOUS, signal: new AbortController().signal, listener: '', dialled: 'h', clientId: '' }
+    const client = {
+      principal: ANONYMOUS,
+      signal: new AbortController().signal,
+      listener: '',
+      dialled: 'h',
+      clientId: ''
+    }
     const call = { version: 12, client, isLarge: false, timers: time } as unknown as RequestContext
     const defaults = {
       replicaId: -1,
