@@ -8,6 +8,7 @@ import { SchemaRegistryError } from '../../../../src/client/schema/registry-erro
 import type { SchemaDefinition, SchemaRegistry, SchemaVersion } from '../../../../src/client/schema/registry-types.ts'
 import { SCHEMAS_TOPIC } from '../../../../src/lib/metadata/topic-name.ts'
 import type { Random } from '../../../../src/lib/ports.ts'
+import { dialNode, nodeName } from '../../../../src/lib/rpc/recipient.ts'
 import { SchemaHistory } from '../checkers/schema-history.ts'
 import type { SimNode } from '../sim-node.ts'
 import { CommitTimes } from './bucket/commit-times.ts'
@@ -198,9 +199,11 @@ export class SchemaWorkload {
     return this.#clientOf(pick(random, this.#swarm.cluster.brokers))
   }
 
-  #clientOf({ address }: SimNode): SchemaRegistry {
+  #clientOf({ address, id }: SimNode): SchemaRegistry {
     return getOrCreate(this.#clients, address, () => {
-      const peer = this.#swarm.cluster.clientPorts('registrar').network.dial(address)
+      const { network } = this.#swarm.cluster.clientPorts('registrar')
+      // `deposeCoordinator` relies on reaching this very broker.
+      const peer = dialNode(network, address, { node: nodeName('broker', id) })
       return builtinRegistry((method, request) => peer.call(method, request, TIMEOUT_MS))
     })
   }
