@@ -142,13 +142,15 @@ export function builtinRegistry(callBroker: BrokerCall, random?: Random): Builti
     }
   })
   const scanSummaries = (selection: VersionSelection) => scanVersions(selection, {}, summaryOf)
-  const findIdByGuid = (guid: string) =>
-    findId(callBroker, guid).catch((error: unknown) => Promise.reject(asRegistryError(error)))
+  const findIdByGuid = (guid: string) => findId(callBroker, guid)
   return { ...checked, url: undefined, findIdByGuid, hasContracts, scanSummaries }
 }
 
 async function findId(callBroker: BrokerCall, guid: string): Promise<number | undefined> {
-  const { error, id } = await callBroker(methods.schemas.getSchema, { id: -1, guid, ...formatOf(undefined) })
+  const request = { id: -1, guid, ...formatOf(undefined) }
+  const { error, id } = await callBroker(methods.schemas.getSchema, request).catch((cause: unknown) => {
+    throw asRegistryError(cause)
+  })
   if (error?.code === SCHEMA_NOT_FOUND) return undefined
   if (error) throw registryError(error.code, error.message)
   if (id !== undefined) return id
