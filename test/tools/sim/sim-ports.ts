@@ -18,6 +18,7 @@ export class SimClock {
   #wallOffsetMs: number
   #wallBeforeJumpsMs = 0
   #lowestOffsetMs: number
+  #highestOffsetMs: number
   readonly machineId: number
   /** The fault of a wrong clock. Processes read `wallMs` plus this, and the checkers read `wallMs`. */
   errorMs = 0
@@ -29,6 +30,7 @@ export class SimClock {
     this.#offsetMs = 1_000 + unit(random) * 1e6
     this.#wallOffsetMs = (unit(random) - 0.5) * 2_000
     this.#lowestOffsetMs = this.#wallOffsetMs
+    this.#highestOffsetMs = this.#wallOffsetMs
   }
 
   /** Converts a duration on this drifting clock to a duration in simulation time. */
@@ -50,10 +52,16 @@ export class SimClock {
     return this.wallMs - this.#wallOffsetMs + this.#lowestOffsetMs
   }
 
+  /** What the wall clock would show if it had run on from its highest point. */
+  get latestWallMs(): number {
+    return this.wallMs - this.#wallOffsetMs + this.#highestOffsetMs
+  }
+
   jumpWall(ms: number): void {
     this.#wallBeforeJumpsMs = this.highestWallMs
     this.#wallOffsetMs += ms
     this.#lowestOffsetMs = Math.min(this.#lowestOffsetMs, this.#wallOffsetMs)
+    this.#highestOffsetMs = Math.max(this.#highestOffsetMs, this.#wallOffsetMs)
   }
 
   /**

@@ -49,7 +49,7 @@ export class ObservedTime {
   #check(wallMs: number): void {
     const driftMs = DRIFT_MAX * this.#world.nowMs
     const clocks = this.#clocks()
-    const isAhead = clocks.every(({ highestWallMs }) => wallMs > highestWallMs + AHEAD_MS_MAX + driftMs)
+    const isAhead = clocks.every(({ latestWallMs }) => wallMs > latestWallMs + AHEAD_MS_MAX + driftMs)
     if (!isAhead && clocks.some(({ lowestWallMs }) => wallMs >= lowestWallMs - BEHIND_MS_MAX - driftMs)) return
     const skewMs = wallMs - clocks[0]!.wallMs
     this.#world.fail('time', `C1: ${this.#name} takes a time as agreed that is ${skewMs} ms from the right clocks`)
