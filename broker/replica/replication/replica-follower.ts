@@ -513,13 +513,11 @@ export class ReplicaFollower {
       topic
     } = followed.partition
     if (followed.partition.conflict === undefined) {
-      logger.error('refusing to truncate committed records that the leader lacks', {
-        topic,
-        partition,
-        leader,
-        offset: conflict.fromOffset,
-        highWatermark
-      })
+      const fields = { topic, partition, leader, offset: conflict.fromOffset, highWatermark }
+      // The controller accepts every possible loss, so such a report has only failed to reach the metadata log.
+      if (conflict.toOffset < 0)
+        logger.warn('delaying a truncation until the controller records a possible loss', fields)
+      else logger.error('refusing to truncate committed records that the leader lacks', fields)
     }
     followed.partition.conflict = conflict
     this.#subscribeLater(followed, REPORT_RETRY_MS)

@@ -5,6 +5,7 @@ import { expect } from 'chai'
 
 import { dataLosses } from '../../../src/lib/metadata/data-loss.ts'
 import { SimCluster } from './cluster.ts'
+import { withoutLossReports } from './dropped-loss-reports.ts'
 import { damageFiles, takeSnapshot } from './file-faults.ts'
 import { drain, numbered, produce } from './scenario-records.ts'
 import { World } from './world.ts'
@@ -84,6 +85,22 @@ describe('followers with committed records that their leader lacks', () => {
         await startOthers()
         expect(losses()).to.deep.equal([[3, -1]])
         expect(cluster.node('b2').disk.names('/b2/data/quarantine').join()).to.match(/t-0.*committed/)
+      },
+      0,
+      0
+    ))
+
+  it('keep them, without claiming that they are committed, until that possible loss is recorded', () =>
+    run(
+      3,
+      async ({ cluster, losses, startOthers }) => {
+        const { disk, loggedProblems } = cluster.node('b2')
+        await withoutLossReports(startOthers)
+        expect([...loggedProblems].join()).not.to.contain('committed records')
+        expect([...loggedProblems].join()).to.contain('until the controller records a possible loss')
+        expect(disk.names('/b2/data')).not.to.include('quarantine')
+        await cluster.world.sleep(5_000)
+        expect(losses()).to.deep.equal([[3, -1]])
       },
       0,
       0

@@ -2,15 +2,13 @@
 
 import { expect } from 'chai'
 
-import { ControllerLink } from '../../../broker/cluster/controller-link.ts'
 import { noop } from '../../../src/lib/base/async.ts'
-import { weirError } from '../../../src/lib/base/error-code.ts'
 import type { ActiveJob } from '../../../src/client/types.ts'
 import { OFFSETS_TOPIC } from '../../../src/lib/metadata/topic-name.ts'
 import { baseOffset, batchBytes } from '../../../src/lib/records/batch.ts'
-import { methods } from '../../../src/lib/rpc/protos.ts'
 import { offsetFileName } from '../../../src/lib/storage/file-names.ts'
 import { bucketScenario, type BucketScenario } from './bucket-scenario.ts'
+import { withoutLossReports } from './dropped-loss-reports.ts'
 
 const BROKER_CONFIG = { 'offsets.topic.num.partitions': '1', 'log.retention.check.interval.ms': '500' }
 
@@ -69,17 +67,6 @@ function scenario(act: (fixture: Awaited<ReturnType<typeof fixtureOf>>) => Promi
     bucketScenario({ isChecked: false, brokers: 1, brokerConfig: BROKER_CONFIG }, async (base) =>
       act(await fixtureOf(base))
     )
-}
-
-async function withoutLossReports(act: () => Promise<void>): Promise<void> {
-  const call = Reflect.get(ControllerLink.prototype, 'call')
-  ControllerLink.prototype.call = new Proxy(call, {
-    apply: (target, link, args): unknown =>
-      args[0] === methods.brokerLink.reportMissingRecords
-        ? Promise.reject(weirError('REQUEST_TIMED_OUT', 'dropped'))
-        : Reflect.apply(target, link, args)
-  })
-  await act().finally(() => (ControllerLink.prototype.call = call))
 }
 
 const reject = (job: ActiveJob) => job.reject()
