@@ -41,6 +41,11 @@ const IN_PRODUCTION: readonly (readonly [what: string, pattern: RegExp, exemptFi
   ['a 32-bit shift of an offset', /[oO]ffset\)? (>>>?|<<)=?( |$)/],
   ['markup from a string', /dangerouslySetInnerHTML/],
   [
+    'an error test that fails across realms (use isError)',
+    /\binstanceof (Aggregate|Eval|Range|Reference|Syntax|Type|URI)?Error\b(?!`)/,
+    /^src\/web\/console\/ui\//
+  ],
+  [
     'a backoff without backoffMs',
     /\b[24] \*\* [\w.#]*(attempt|fail|fault)|(\w+Ms)\b.*Math\.min\((2 \* [\w.#]*\2|[\w.#]*\2 \* 2)/
   ],
@@ -220,6 +225,7 @@ describe('tidy self-test', () => {
     ['a catch clause without an error variable', '} catch {'],
     ['a 32-bit shift of an offset', 'const high = (baseOffset >> 8)'],
     ['markup from a string', '<p dangerouslySetInnerHTML={html} />'],
+    ['an error test that fails across realms (use isError)', 'if (error instanceof RangeError) return'],
     ['a backoff without backoffMs', 'waitMs = Math.min(2 * waitMs, MAX_MS)'],
     ['a stored checksum without seal or isSealed', 'writeInt32(bytes, crc32c(body), 0)'],
     ['a bigint', 'const x = 1n'],

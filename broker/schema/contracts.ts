@@ -1,6 +1,7 @@
 // Decides which metadata and rules a request stands for: those that it gives, inherits, or gets from the configuration.
 
 import { FEATURE_LEVELS, supports } from '../../src/lib/base/features.ts'
+import { isError } from '../../src/lib/base/realms.ts'
 import { checkFeatureLevel } from '../../src/lib/metadata/feature-level.ts'
 import type { SchemaDefinition } from '../../src/lib/rpc/messages.ts'
 import type { RuleSet, SchemaContract, SchemaMetadata } from '../../src/lib/schema/contract-types.ts'
@@ -32,7 +33,7 @@ export function parsePart<T>(text: string, name: string, read: (json: unknown, p
   try {
     return read(JSON.parse(text), name)
   } catch (error) {
-    throw error instanceof SyntaxError ? new InvalidSchemaError(`invalid ${name}: expected JSON`) : error
+    throw isError(error, SyntaxError) ? new InvalidSchemaError(`invalid ${name}: expected JSON`) : error
   }
 }
 

@@ -5,6 +5,7 @@
 import { assert } from '../../src/lib/base/assert.ts'
 import { bufferOf, ByteReader, ByteWriter } from '../../src/lib/base/bytes.ts'
 import { ok } from '../../src/lib/base/error-code.ts'
+import { isError } from '../../src/lib/base/realms.ts'
 import { CONTRACT_CONFIG_FIELDS, pickFields } from '../../src/lib/schema/contract.ts'
 import type { SchemaReference } from '../../src/lib/schema/types.ts'
 import type { RecordCodec } from '../coordinator/shard.ts'
@@ -121,7 +122,7 @@ function readValue(key: ByteReader, value: ByteReader): RegistryRecord {
   try {
     fields = JSON.parse(value.utf8(value.count(value.int32(), 1))) as object
   } catch (error) {
-    if (!(error instanceof SyntaxError)) throw error
+    if (!isError(error, SyntaxError)) throw error
     return UNREADABLE
   }
   const contract = value.bytes(value.count(value.int32(), 1))

@@ -2,6 +2,7 @@
 // UsageError that describes the expected format.
 
 import type { Position, ResetTarget } from '../client/types.ts'
+import { isError } from '../lib/base/realms.ts'
 import { quoteValue, redactSetting } from '../lib/base/secrets.ts'
 
 /** An error in the command line or its input. Results in exit code 2. */
@@ -16,7 +17,7 @@ export class UsageError extends Error {
 
 /** Converts a file system error into a UsageError about `path`. Returns any other error unchanged. */
 export function fileError(path: string, error: unknown): unknown {
-  if (!(error instanceof Error && 'syscall' in error)) return error
+  if (!(isError(error) && 'syscall' in error)) return error
   return new UsageError(`cannot access ${path}: ${error.message}`)
 }
 
@@ -159,7 +160,7 @@ function zoneOffsetMs(zone: string, atMs: number): number {
     const wallTime = new Date(atMs).toLocaleString('sv-SE', { timeZone: zone })
     return Date.parse(`${wallTime.replace(' ', 'T')}Z`) - Math.floor(atMs / 1000) * 1000
   } catch (error) {
-    if (error instanceof RangeError) return NaN
+    if (isError(error, RangeError)) return NaN
     throw error
   }
 }

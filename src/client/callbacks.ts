@@ -3,6 +3,7 @@
 
 import { noop } from '../lib/base/async.ts'
 import { fault, WeirError } from '../lib/base/error-code.ts'
+import { isError } from '../lib/base/realms.ts'
 
 /**
  * Returns the result of `call`. Rethrows a WeirError unchanged, and throws INVALID_REQUEST if `call` throws anything
@@ -17,7 +18,7 @@ export function callUserFunction<T>(name: string, call: () => T): T {
     throw new TypeError('it returned a promise, but must be synchronous')
   } catch (error) {
     if (error instanceof WeirError) throw error
-    const reason = error instanceof Error ? error.message : String(error)
+    const reason = isError(error) ? error.message : String(error)
     throw new WeirError(fault('INVALID_REQUEST', `the ${name} function failed: ${reason}`), error)
   }
 }

@@ -3,6 +3,7 @@
 
 import { noop } from '../lib/base/async.ts'
 import { weirError, type WeirError } from '../lib/base/error-code.ts'
+import { isError } from '../lib/base/realms.ts'
 import type { Clock, Timer, Timers } from '../lib/ports.ts'
 
 export class Lifetime {
@@ -111,7 +112,7 @@ export class Lifetime {
   /** Ends the lifetime. Further calls have no effect. `objectName` is used in the error message. */
   end(objectName: string, cause?: unknown): void {
     if (this.#endError !== undefined) return
-    const reason = cause === undefined ? 'closed' : `aborted: ${cause instanceof Error ? cause.message : String(cause)}`
+    const reason = cause === undefined ? 'closed' : `aborted: ${isError(cause) ? cause.message : String(cause)}`
     const error = weirError('INVALID_REQUEST', `the ${objectName} is ${reason}`, `create a new ${objectName}`)
     this.#endError = error
     for (const run of [...this.#endListeners]) run(error)

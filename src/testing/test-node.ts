@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { startBroker, type RunningBroker } from '../../broker/server.ts'
 import { startController, type RunningController } from '../../controller/server.ts'
 import { weirError } from '../lib/base/error-code.ts'
+import { isError } from '../lib/base/realms.ts'
 import { loadConfig } from '../lib/config/config.ts'
 import { LOCAL_GROUPS } from '../lib/config/local-settings.ts'
 import { BROKER_KEYS, CONTROLLER_KEYS, type BrokerConfig } from '../lib/config/keys.ts'
@@ -157,7 +158,7 @@ export class TestNode {
         }
       },
       (reason, cause) => {
-        this.#failure = `${reason}${cause instanceof Error ? `: ${cause.message}` : ''}`
+        this.#failure = `${reason}${isError(cause) ? `: ${cause.message}` : ''}`
         void this.kill()
       },
       () => {

@@ -4,6 +4,7 @@
 import { runSliced, withTimeout } from '../../../src/lib/base/async.ts'
 import { weirError, WeirError } from '../../../src/lib/base/error-code.ts'
 import { printable } from '../../../src/lib/base/printable.ts'
+import { isError } from '../../../src/lib/base/realms.ts'
 import {
   tunnel,
   TUNNEL_REQUEST_BYTES_MAX,
@@ -65,7 +66,7 @@ async function decodeRequest<Req>(timers: Timers, method: Method<Req, unknown>, 
     const steps = method.inSteps?.decodeRequest(bytes)
     return steps === undefined ? method.decodeRequest(bytes) : await runSliced(timers, steps)
   } catch (error) {
-    throw error instanceof RangeError ? weirError('INVALID_REQUEST', `${method.path}: ${error.message}`) : error
+    throw isError(error, RangeError) ? weirError('INVALID_REQUEST', `${method.path}: ${error.message}`) : error
   }
 }
 

@@ -3,6 +3,7 @@
 
 import { SerialQueue } from '../../../src/lib/base/async.ts'
 import { BackgroundTask } from '../../../src/lib/base/background-task.ts'
+import { isError } from '../../../src/lib/base/realms.ts'
 import { backoffMs } from '../../../src/lib/base/retry.ts'
 import { DiskError, type Clock, type Logger, type Metrics, type Random, type Timers } from '../../../src/lib/ports.ts'
 import type { HostedLog } from '../hosted-log.ts'
@@ -157,7 +158,7 @@ export class LogCleaner {
     } else {
       logger.error('unexpected error during log compaction', {
         ...fields,
-        error: error instanceof Error ? (error.stack ?? error.message) : String(error)
+        error: isError(error) ? (error.stack ?? error.message) : String(error)
       })
     }
   }

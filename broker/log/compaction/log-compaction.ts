@@ -3,6 +3,7 @@
 
 import { assert } from '../../../src/lib/base/assert.ts'
 import { noop } from '../../../src/lib/base/async.ts'
+import { isError } from '../../../src/lib/base/realms.ts'
 import { DiskError, type NodeClock, type Logger } from '../../../src/lib/ports.ts'
 import { CLEANED_SUFFIX } from '../../../src/lib/storage/file-names.ts'
 import type { LogOffsets } from '../../../src/lib/storage/replica-state.ts'
@@ -306,7 +307,7 @@ export class LogCompaction {
       return result
     } catch (error) {
       if (pass.signal.aborted) return undefined
-      this.#failure = error instanceof Error ? error.message : String(error)
+      this.#failure = isError(error) ? error.message : String(error)
       throw error
     } finally {
       this.#pass = undefined

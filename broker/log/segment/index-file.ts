@@ -2,6 +2,7 @@
 // no checksums, so callers must verify an entry against the batch that it points to. Methods throw DiskError.
 
 import { assert } from '../../../src/lib/base/assert.ts'
+import { isError } from '../../../src/lib/base/realms.ts'
 import {
   OFFSET_ENTRY_BYTES,
   readOffsetEntry,
@@ -42,7 +43,7 @@ const TIMES: EntryFormat = {
       const { timestamp, relativeOffset } = readTimeEntry(bytes, entry)
       return [timestamp, relativeOffset]
     } catch (error) {
-      if (error instanceof RangeError) return [NaN, NaN]
+      if (isError(error, RangeError)) return [NaN, NaN]
       throw error
     }
   }

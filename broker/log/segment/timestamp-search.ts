@@ -1,6 +1,7 @@
 // Searches complete batches for the first record with a given timestamp.
 
 import { WeirError } from '../../../src/lib/base/error-code.ts'
+import { isError } from '../../../src/lib/base/realms.ts'
 import { batchBytes, maxTimestamp } from '../../../src/lib/records/batch.ts'
 import { RecordWalker } from '../../../src/lib/records/record.ts'
 import type { TimestampOffset } from './index-file.ts'
@@ -26,7 +27,7 @@ export async function searchTimestamp(
   try {
     if (search.bytes.length <= INLINE_BYTES_MAX) return firstRecordSince(search, INLINE_BYTES_MAX)
   } catch (error) {
-    if (!(error instanceof WeirError && error.cause instanceof RangeError)) throw error
+    if (!(error instanceof WeirError && isError(error.cause, RangeError))) throw error
   }
   // A failure of the thread must not be mistaken for a corrupt batch.
   return inThread(search).catch(() => firstRecordSince(search))

@@ -3,6 +3,7 @@
 
 import { noop } from '../../../src/lib/base/async.ts'
 import { fault, WeirError, type Fault } from '../../../src/lib/base/error-code.ts'
+import { isError } from '../../../src/lib/base/realms.ts'
 import { baseOffset, batchBytes, codecOf, isControl, lastOffset } from '../../../src/lib/records/batch.ts'
 import { batchesIn, RecordWalker } from '../../../src/lib/records/record.ts'
 import type { RecordCursor } from '../../../src/lib/records/record-cursor.ts'
@@ -216,7 +217,7 @@ function inlineWalker(part: Uint8Array, at: number, maxBytes: number): RecordWal
   try {
     return new RecordWalker(part, at, maxBytes)
   } catch (error) {
-    if (error instanceof WeirError && error.cause instanceof RangeError) return undefined
+    if (error instanceof WeirError && isError(error.cause, RangeError)) return undefined
     throw error
   }
 }

@@ -9,6 +9,7 @@ import { bareHost } from '../../lib/base/address.ts'
 import { deferred, noop } from '../../lib/base/async.ts'
 import { weirError } from '../../lib/base/error-code.ts'
 import { getOrCreate } from '../../lib/base/maps.ts'
+import { isError } from '../../lib/base/realms.ts'
 import { LOCAL_GROUPS } from '../../lib/config/local-settings.ts'
 import { NO_LAST_POINT } from '../../lib/metadata/backup.ts'
 import { awaitExit, RestartBackoff } from '../../lib/os/child-policy.ts'
@@ -331,7 +332,7 @@ class NodeSupervisor {
           this.#options.onNote?.(`${node.name} restarted, process ${node.pid}`)
         },
         (error: unknown) => {
-          this.#options.onNote?.(error instanceof Error ? error.message : String(error))
+          this.#options.onNote?.(isError(error) ? error.message : String(error))
         }
       )
     }, waitMs).unref()
@@ -455,7 +456,7 @@ function readClusterFile(path: string): { readonly clusterId: string; readonly c
       return { clusterId: found.clusterId, controllers: found.controllers }
     }
   } catch (error) {
-    if (!(error instanceof SyntaxError)) throw error
+    if (!isError(error, SyntaxError)) throw error
   }
   throw weirError(
     'KAFKA_STORAGE_ERROR',

@@ -2,6 +2,7 @@
 
 import { existsSync, readFileSync } from 'node:fs'
 
+import { isError } from '../../lib/base/realms.ts'
 import { readEnv } from '../../lib/os/process.ts'
 import type { BucketLocation } from '../parse-bucket.ts'
 
@@ -24,7 +25,7 @@ function previousUrl(configFile: string): unknown {
     return (JSON.parse(readFileSync(configFile, 'utf8')) as Record<string, unknown>)['remote.storage.url']
   } catch (error) {
     // The file is about to be replaced, so a damaged one must not prevent the start.
-    if (!(error instanceof SyntaxError)) throw error
+    if (!isError(error, SyntaxError)) throw error
     return undefined
   }
 }

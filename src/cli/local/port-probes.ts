@@ -3,6 +3,7 @@
 import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs'
 import { connect } from 'node:net'
 
+import { isError } from '../../lib/base/realms.ts'
 import { errnoOf, tryRead } from '../../lib/os/disk-error.ts'
 
 /** The probe timeout. An address that has not responded by then is assumed to be slow rather than unreachable. */
@@ -21,7 +22,7 @@ export async function diagnoseUnreachable(addresses: readonly string[]): Promise
     await Promise.any(addresses.map(probe))
     return undefined
   } catch (error) {
-    if (!(error instanceof AggregateError)) throw error
+    if (!isError(error, AggregateError)) throw error
     const failing = (code: string) => addresses.filter((_, index) => errnoOf(error.errors[index]) === code).join(', ')
     const refused = failing('ECONNREFUSED')
     const unknown = failing('ENOTFOUND')

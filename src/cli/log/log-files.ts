@@ -4,6 +4,7 @@ import { closeSync, fstatSync, openSync, readFileSync, readSync } from 'node:fs'
 import { basename } from 'node:path'
 
 import type { Result } from '../../lib/base/error-code.ts'
+import { isError } from '../../lib/base/realms.ts'
 import { BATCH_HEADER_BYTES, BATCH_MAGIC, batchBytes, checkBatch, magic } from '../../lib/records/batch.ts'
 import { isPreallocation, PREALLOCATION_BYTES_MAX } from '../../lib/records/preallocation.ts'
 import { frameFault, headerFault, type FrameFault } from '../../lib/storage/batch-format.ts'
@@ -268,7 +269,7 @@ function readIndex<E, T>(
   try {
     while ((entries.length + 1) * entryBytes <= bytes.length) entries.push(absolute(base, read(bytes, entries.length)))
   } catch (error) {
-    if (!(error instanceof RangeError)) throw error
+    if (!isError(error, RangeError)) throw error
     return { entries, problem: `entry ${entries.length}: ${error.message}` }
   }
   const problem =

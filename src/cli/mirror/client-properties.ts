@@ -4,6 +4,7 @@
 import { basename } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
+import { isError } from '../../lib/base/realms.ts'
 import { nearest } from '../../lib/base/spelling.ts'
 import { decodeTextFile } from '../../lib/base/text-file.ts'
 import type { MirrorSasl, MirrorSchemaRegistry, MirrorSource, MirrorTls } from '../../client/types.ts'
@@ -216,7 +217,7 @@ function readToken(file: PropertiesFile, url: string): string {
   try {
     path = fileURLToPath(url)
   } catch (error) {
-    if (!(error instanceof TypeError || error instanceof URIError)) throw error
+    if (!(isError(error, TypeError) || isError(error, URIError))) throw error
     throw file.error(TOKEN_ENDPOINT, 'invalid file URL', 'expected file:///PATH')
   }
   return decodeTextFile(file.readFile(TOKEN_ENDPOINT, path)!).trim()

@@ -3,6 +3,7 @@
 
 import { createPrivateKey, X509Certificate, type KeyObject, type PrivateKeyInput } from 'node:crypto'
 
+import { isError } from '../../lib/base/realms.ts'
 import { decodeTextFile } from '../../lib/base/text-file.ts'
 import { UsageError } from '../parse.ts'
 import { readJks } from './jks.ts'
@@ -79,7 +80,7 @@ function parseKey(input: PrivateKeyInput): KeyObject {
   try {
     return createPrivateKey(input)
   } catch (error) {
-    if (!(error instanceof Error)) throw error
+    if (!isError(error)) throw error
     throw new UsageError('cannot read the private key', 'if it is encrypted, check ssl.key.password')
   }
 }
@@ -88,7 +89,7 @@ function parseCertificate(data: string | Buffer): X509Certificate {
   try {
     return new X509Certificate(data)
   } catch (error) {
-    if (!(error instanceof Error)) throw error
+    if (!isError(error)) throw error
     throw new UsageError('a certificate is corrupt')
   }
 }

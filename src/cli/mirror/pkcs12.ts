@@ -1,6 +1,7 @@
 // Reads PKCS #12 key stores with node-forge. Node.js cannot export their contents, and lacks the RC2 cipher with which
 // Java 8 and OpenSSL 1 encrypt them.
 
+import { isError } from '../../lib/base/realms.ts'
 import { UsageError } from '../parse.ts'
 import { asn1, pkcs12, pki } from './forge-package.ts'
 
@@ -27,7 +28,7 @@ function decrypt(bytes: Buffer, password: string | undefined): pkcs12.Pkcs12Pfx 
   try {
     return pkcs12.pkcs12FromAsn1(asn1.fromDer(bytes.toString('latin1')), password ?? '')
   } catch (error) {
-    if (error instanceof Error && error.message.includes('MAC could not be verified')) {
+    if (isError(error) && error.message.includes('MAC could not be verified')) {
       throw new UsageError(`the password of the PKCS12 file is ${password === undefined ? 'missing' : 'wrong'}`)
     }
     throw new UsageError(
@@ -43,7 +44,7 @@ export function encryptedDataOf(der: Buffer): Buffer {
     const [, data] = asn1.fromDer(der.toString('latin1')).value as asn1.Asn1[]
     return Buffer.from(data!.value as string, 'latin1')
   } catch (error) {
-    if (!(error instanceof Error)) throw error
+    if (!isError(error)) throw error
     throw new UsageError('a private key is corrupt')
   }
 }

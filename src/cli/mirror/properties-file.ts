@@ -5,6 +5,7 @@ import { isUtf8 } from 'node:buffer'
 import { closeSync, existsSync, openSync, readdirSync, readSync, statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 
+import { isError } from '../../lib/base/realms.ts'
 import { decodeTextFile } from '../../lib/base/text-file.ts'
 import { fileError, UsageError } from '../parse.ts'
 
@@ -79,7 +80,7 @@ export class PropertiesFile {
       try {
         return read(existsSync(path) ? path : resolve(dirname(this.#path), path))
       } catch (error) {
-        if (!(error instanceof Error && 'code' in error)) throw error
+        if (!(isError(error) && 'code' in error)) throw error
         throw new UsageError(`cannot read the file (${String(error.code)})`, 'it must be a file on this machine')
       }
     })

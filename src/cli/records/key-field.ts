@@ -2,6 +2,7 @@
 
 import { isLosslessNumber, parse } from 'lossless-json'
 
+import { isError } from '../../lib/base/realms.ts'
 import { nearest } from '../../lib/base/spelling.ts'
 import { quoted, UsageError } from '../parse.ts'
 import { bytesFromJson, isObject, parseJson } from './record-json.ts'
@@ -70,7 +71,7 @@ function numberText(text: string, name: string): string {
     const value = isObject(json) ? fieldOf(json, name) : undefined
     if (isLosslessNumber(value)) return value.value
   } catch (error) {
-    if (!(error instanceof RangeError)) throw error
+    if (!isError(error, RangeError)) throw error
   }
   throw new UsageError(`cannot read the number in field ${quoted(name)}`, 'the object may be nested too deeply')
 }

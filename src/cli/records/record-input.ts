@@ -4,6 +4,7 @@
 import { isUtf8 } from 'node:buffer'
 
 import { weirError } from '../../lib/base/error-code.ts'
+import { isError } from '../../lib/base/realms.ts'
 import type { RecordParts } from '../../lib/records/builder.ts'
 import { CsvInput, type CsvOptions, type CsvRecord } from './csv-input.ts'
 import { ArraySplitter, isSpace, splitObjects } from './json-array.ts'
@@ -322,7 +323,7 @@ export function decodeUtf8(bytes: Uint8Array): string {
   try {
     return decoder.decode(bytes)
   } catch (error) {
-    if (!(error instanceof TypeError)) throw error
+    if (!isError(error, TypeError)) throw error
     throw new UsageError(
       'invalid UTF-8',
       'use --encoding NAME (such as windows-1252) to convert the input; write binary data as {"base64": "…"}'

@@ -4,6 +4,7 @@
 import type { DecodedRecord, DecodeResult, RecordPart } from '../../client/schema/decoder-types.ts'
 import { errorMember, schemaMember } from '../../client/schema/part-members.ts'
 import type { ConsumedRecord, OutgoingRecord } from '../../client/types.ts'
+import { isError } from '../../lib/base/realms.ts'
 import { nearest } from '../../lib/base/spelling.ts'
 import type { OutputBuffer } from './output-buffer.ts'
 import { quoted, UsageError } from '../parse.ts'
@@ -41,7 +42,7 @@ export function bytesToJson(bytes: Uint8Array | null): JsonBytes {
   try {
     return decoder.decode(bytes)
   } catch (error) {
-    if (!(error instanceof TypeError)) throw error
+    if (!isError(error, TypeError)) throw error
     return { base64: Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('base64') }
   }
 }
@@ -166,7 +167,7 @@ export function parseJson(line: string, hint: string): unknown {
   try {
     return JSON.parse(line)
   } catch (error) {
-    if (!(error instanceof SyntaxError)) throw error
+    if (!isError(error, SyntaxError)) throw error
     // A `\r` with more data after it suggests that the input uses `\r` line endings, because valid JSON has no raw `\r`
     // inside a string.
     throw new UsageError(

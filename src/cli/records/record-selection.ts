@@ -1,6 +1,7 @@
 // Determines which records `weir consume` reads, by resolving topic names and patterns, --from and --until.
 
 import { weirError } from '../../lib/base/error-code.ts'
+import { isError } from '../../lib/base/realms.ts'
 import type { ConsumedRecord, ConsumerOptions, Position, Weir } from '../../client/types.ts'
 import { quoted, timeText, UsageError } from '../parse.ts'
 
@@ -96,7 +97,7 @@ function compileAnchored(pattern: string): RegExp {
   try {
     return new RegExp(`^(?:${pattern})$`, 'u')
   } catch (error) {
-    if (!(error instanceof SyntaxError)) throw error
+    if (!isError(error, SyntaxError)) throw error
     throw new UsageError(`invalid regular expression ${quoted(pattern)}: ${error.message}`)
   }
 }

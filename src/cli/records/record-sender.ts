@@ -3,6 +3,7 @@
 // each partition, and remembers the input line of each failed record.
 
 import { deferred, type Deferred } from '../../lib/base/async.ts'
+import { isError } from '../../lib/base/realms.ts'
 import { partitionForKey } from '../../lib/records/key-partition.ts'
 import type { PartitionChooser } from '../../client/producer/partitioner.ts'
 import type { RecordLocation, RecordGroup } from '../../client/producer/producer-batch.ts'
@@ -219,7 +220,7 @@ export class RecordSender implements RecordSink {
       {
         records,
         settled: (first, settledCount, result) => {
-          if (result instanceof Error) this.#onFailed(group, first, settledCount, result)
+          if (isError(result)) this.#onFailed(group, first, settledCount, result)
           else this.#onAcknowledged(group, first, settledCount, result)
           left -= settledCount
           if (left === 0) this.#free(sizeBytes)

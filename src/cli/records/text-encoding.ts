@@ -1,6 +1,7 @@
 // Converts text input to UTF-8. Removes a byte-order mark (BOM), decodes UTF-16 that has a BOM, and rejects input that
 // is recognizably binary.
 
+import { isError } from '../../lib/base/realms.ts'
 import { quoted, UsageError } from '../parse.ts'
 
 /** The pseudo-encoding that disables all decoding, so every input byte is preserved. */
@@ -38,7 +39,7 @@ export function parseEncoding(text: string): string {
   try {
     return new TextDecoder(text).encoding
   } catch (error) {
-    if (!(error instanceof RangeError)) throw error
+    if (!isError(error, RangeError)) throw error
     throw new UsageError(`unknown encoding ${quoted(text)}`, `examples: windows-1252, utf-16le, shift_jis, ${BINARY}`)
   }
 }
@@ -151,7 +152,7 @@ class StrictDecoder {
     try {
       return Buffer.from(decode())
     } catch (error) {
-      if (!(error instanceof TypeError)) throw error
+      if (!isError(error, TypeError)) throw error
       throw new UsageError(`the input is not valid ${this.#encoding}`, 'specify its encoding with --encoding')
     }
   }

@@ -1,6 +1,7 @@
 // Encodes the keys and values of `weir produce` with their schemas, before the records are validated and sent.
 
 import { WeirError } from '../../lib/base/error-code.ts'
+import { isError } from '../../lib/base/realms.ts'
 import { HEADERS } from '../../client/schema/framing.ts'
 import type { Serializer } from '../../client/schema/serializer-types.ts'
 import { createSerializer } from '../../client/schema/serializer.ts'
@@ -169,7 +170,7 @@ function parseIfJson(text: string): unknown {
   try {
     return JSON.parse(text)
   } catch (error) {
-    if (!(error instanceof SyntaxError)) throw error
+    if (!isError(error, SyntaxError)) throw error
     return undefined
   }
 }

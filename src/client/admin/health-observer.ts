@@ -3,6 +3,7 @@
 
 import { ErrorCode, WeirError, weirError } from '../../lib/base/error-code.ts'
 import { getOrCreate } from '../../lib/base/maps.ts'
+import { isError } from '../../lib/base/realms.ts'
 import { retry } from '../../lib/base/retry.ts'
 import { OFFSETS_TOPIC } from '../../lib/metadata/topic-name.ts'
 import { NetworkError, type Method } from '../../lib/ports.ts'
@@ -82,7 +83,7 @@ export class HealthObserver {
             return { ...reply, address }
           })
         ),
-      isRetriable: (error) => error instanceof AggregateError,
+      isRetriable: (error) => isError(error, AggregateError),
       pause: async (attempt, error) => {
         this.#replies.clear()
         const reasons = ((error as AggregateError).errors as Error[]).map(({ message }) => message).join('; ')

@@ -10,6 +10,7 @@
 import { ErrorCode, WeirError, weirError, type LeaderHint } from '../../lib/base/error-code.ts'
 import { noop } from '../../lib/base/async.ts'
 import { getOrCreate } from '../../lib/base/maps.ts'
+import { isError } from '../../lib/base/realms.ts'
 import { backoffMs } from '../../lib/base/retry.ts'
 import { NetworkError, type MessageStream, type Method, type Peer, type Recipient } from '../../lib/ports.ts'
 import type { GetMetadataResponse } from '../../lib/rpc/messages.ts'
@@ -297,7 +298,7 @@ export class ClusterClient {
         }
       } catch (error) {
         if (error === failure || !isRetriableError(error)) throw error
-        if (error instanceof Error) failure = error as WeirError
+        if (isError(error)) failure = error as WeirError
       }
       await this.backOff(attempt, deadlineMs, failure)
     }
@@ -427,14 +428,14 @@ export class ClusterClient {
 
   #timeoutError(operation: string, failure: unknown): Error {
     const known = asWeirError(failure)
-    if (known instanceof Error && !isRetriableError(known)) return known
+    if (isError(known) && !isRetriableError(known)) return known
     const other = this.#otherCluster
     // A brief encounter with another cluster must stay retriable, because DNS may only be lagging.
     if (other !== undefined && other.lastMs - other.firstMs >= this.timeoutMs / 2) {
       const hint = 'connect again if the cluster was replaced, and otherwise check `bootstrap` and DNS'
       return weirError('INCONSISTENT_CLUSTER_ID', other.message, hint)
     }
-    const reason = known instanceof Error ? `: ${known.message}` : ''
+    const reason = isError(known) ? `: ${known.message}` : ''
     return Object.assign(
       weirError(
         'REQUEST_TIMED_OUT',

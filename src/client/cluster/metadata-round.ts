@@ -3,6 +3,7 @@
 
 import { fault, WeirError } from '../../lib/base/error-code.ts'
 import { deferred, noop } from '../../lib/base/async.ts'
+import { isError } from '../../lib/base/realms.ts'
 import type { Lifetime } from '../lifetime.ts'
 import { mismatchOf } from '../../lib/rpc/recipient.ts'
 
@@ -64,8 +65,7 @@ function allFailedError(queried: readonly string[], failures: readonly unknown[]
   const last = failures.find((failure) => mismatchOf(failure)?.isOtherCluster) ?? failures.at(-1)
   const serverError = failures.find((failure) => failure instanceof WeirError)
   const name = serverError === undefined ? 'NETWORK_EXCEPTION' : serverError.name
-  const reason =
-    (serverError ?? last) instanceof Error ? (serverError ?? (last as Error)).message : 'no broker is known'
+  const reason = isError(serverError ?? last) ? (serverError ?? (last as Error)).message : 'no broker is known'
   return new WeirError(
     fault(
       name,

@@ -2,6 +2,7 @@
 // restart its sequence numbers at 0 gets a new id.
 
 import type { ProducerIdAndEpoch } from '../../lib/base/producer-id-and-epoch.ts'
+import { isError } from '../../lib/base/realms.ts'
 import { backoffMs } from '../../lib/base/retry.ts'
 import type { Transaction } from '../../lib/rpc/messages.ts'
 import { methods } from '../../lib/rpc/protos.ts'
@@ -71,7 +72,7 @@ export class ProducerIds implements ProducerIdSource {
         break
       } catch (error) {
         // Retry indefinitely. The records waiting for the id have their own delivery timeout.
-        if (!(error instanceof Error)) throw error
+        if (!isError(error)) throw error
         this.#failure = error
         await this.#lifetime.sleep(backoffMs(RETRY_BACKOFF, attempt)).catch(() => {
           /* the producer was closed, which the loop condition checks */

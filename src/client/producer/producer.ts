@@ -4,6 +4,7 @@
 import { checkDelay } from '../../lib/base/due-time.ts'
 import { Fifo } from '../../lib/base/fifo.ts'
 import { weirError, WeirError, type Fault } from '../../lib/base/error-code.ts'
+import { isError } from '../../lib/base/realms.ts'
 import { sendChannel } from '../../lib/os/tracing.ts'
 import { recordSizeUpperBound, type NewRecord } from '../../lib/records/builder.ts'
 import { ProducerBatch, RECORD_OVERHEAD_BYTES, type RecordGroup, type DeliveryWaiter } from './producer-batch.ts'
@@ -419,7 +420,7 @@ export class WeirProducer implements Producer {
       const failure =
         error instanceof WeirError
           ? error
-          : weirError('INVALID_REQUEST', error instanceof Error ? error.message : String(error))
+          : weirError('INVALID_REQUEST', isError(error) ? error.message : String(error))
       this.#rejectAdmitted(entry, failure)
     }
   }

@@ -1,6 +1,7 @@
 // Decodes keys and values to exact JSON for the command line, the console and searches.
 
 import { bufferOf } from '../../lib/base/bytes.ts'
+import { isError } from '../../lib/base/realms.ts'
 import { systemClock } from '../../lib/os/system.ts'
 import { InvalidValueError } from '../../lib/schema/errors.ts'
 import { compactJson } from '../../lib/schema/json-text.ts'
@@ -88,7 +89,7 @@ function decodeFrame(frame: Frame, { parsed, type }: LoadedSchema, messageName: 
     if (!named?.hasUnknownFields) return decoded
     return { ...decoded, warning: `the fields that schema ${frame.schemaKey} does not declare are omitted` }
   } catch (error) {
-    if (!(error instanceof InvalidValueError || error instanceof RangeError)) throw error
+    if (!(error instanceof InvalidValueError || isError(error, RangeError))) throw error
     const reason = `cannot decode with schema ${frame.schemaKey}: ${error.message}`
     return { status: 'failed', schemaId, problem: 'invalid-payload', reason }
   }

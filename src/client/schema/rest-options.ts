@@ -1,6 +1,7 @@
 // Validates the options of an external registry. No error quotes a URL as it was given, since it may hold a password.
 
 import { weirError } from '../../lib/base/error-code.ts'
+import { isError } from '../../lib/base/realms.ts'
 import type { HttpTls } from '../../lib/os/http-client.ts'
 import { ABORT_SIGNAL, applyRule, CHECKED_ON_USE, required, STRING } from '../arguments/argument-rules.ts'
 import { shape } from '../arguments/argument-shape.ts'
@@ -96,7 +97,7 @@ function decodeUserInfo(text: string): string {
   try {
     return decodeURIComponent(text)
   } catch (error) {
-    throw error instanceof URIError ? invalidUrl() : error
+    throw isError(error, URIError) ? invalidUrl() : error
   }
 }
 

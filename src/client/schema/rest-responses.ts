@@ -1,5 +1,6 @@
 // Validates the JSON of an external registry's responses, and converts it to the SDK's types.
 
+import { isError } from '../../lib/base/realms.ts'
 import { CONFIG_PARTS, SCHEMA_PARTS } from '../../lib/schema/contract.ts'
 import { InvalidSchemaError } from '../../lib/schema/errors.ts'
 import { COMPATIBILITY_LEVELS } from '../../lib/schema/types.ts'
@@ -36,7 +37,7 @@ export function parseResponse(body: string): unknown {
   try {
     return JSON.parse(body)
   } catch (error) {
-    if (!(error instanceof SyntaxError)) throw error
+    if (!isError(error, SyntaxError)) throw error
     return undefined
   }
 }

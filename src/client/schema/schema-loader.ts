@@ -2,6 +2,7 @@
 
 import { weirError } from '../../lib/base/error-code.ts'
 import { getOrCreate } from '../../lib/base/maps.ts'
+import { isError } from '../../lib/base/realms.ts'
 import { systemClock, systemTimers } from '../../lib/os/system.ts'
 import type { Clock, Timers } from '../../lib/ports.ts'
 import { enabledRules } from '../../lib/schema/contract.ts'
@@ -106,7 +107,7 @@ export class SchemaLoader {
         })
       return newest?.parsed.includes?.(first.parsed) === true ? newest : first
     } catch (error) {
-      const isInvalid = error instanceof InvalidSchemaError || error instanceof RangeError
+      const isInvalid = error instanceof InvalidSchemaError || isError(error, RangeError)
       throw isInvalid ? registryError(INVALID_SCHEMA, `invalid schema: ${error.message}`) : asRegistryError(error)
     }
   }

@@ -3,6 +3,7 @@
 // `JSON.parse` is unsuitable, because it rounds large numbers and needs many times the memory of its input. This reader
 // recurses only along the path, so the depth of the document does not matter. It does not validate what it skips.
 
+import { isError } from '../../lib/base/realms.ts'
 import { foldCase } from './text-forms.ts'
 
 const [QUOTE, BACKSLASH, COMMA, COLON] = [0x22, 0x5c, 0x2c, 0x3a]
@@ -70,7 +71,7 @@ export function parseString(quoted: string): string | undefined {
   try {
     return JSON.parse(quoted) as string
   } catch (error) {
-    if (error instanceof SyntaxError) return undefined
+    if (isError(error, SyntaxError)) return undefined
     throw error
   }
 }

@@ -1,7 +1,8 @@
 // Describes what handlers throw, and prints the failures of jobs that no callback receives.
 
-import { inspect, types } from 'node:util'
+import { inspect } from 'node:util'
 
+import { isError } from '../../lib/base/realms.ts'
 import { emitWarning } from '../../lib/os/warning.ts'
 import type { Lifetime } from '../lifetime.ts'
 import type { Job } from './worker-types.ts'
@@ -71,7 +72,7 @@ function describeChain(thrown: unknown, withStacks: boolean): readonly string[] 
       if (texts.push(describeOne(value, withStacks).slice(0, CHARACTERS_MAX)) > CAUSES_MAX) break
       if (!isError(value)) continue
       if (value.cause !== undefined) chain.add(value.cause)
-      if (value instanceof AggregateError) for (const one of value.errors.slice(0, CAUSES_MAX)) chain.add(one)
+      if (isError(value, AggregateError)) for (const one of value.errors.slice(0, CAUSES_MAX)) chain.add(one)
     }
   } catch (error) {
     texts.push(`a value that cannot be converted to a string (${isError(error) ? error.message : typeof thrown})`)
@@ -85,8 +86,4 @@ function describeOne(value: unknown, withStack: boolean): string {
   // The first line of a stack is stale if the error's name or message was set later.
   const frames = withStack && isError(value) ? value.stack?.match(/\n {4}at .*/g) : undefined
   return text + (frames?.join('') ?? '')
-}
-
-function isError(value: unknown): value is Error {
-  return value instanceof Error || types.isNativeError(value)
 }

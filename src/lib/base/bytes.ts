@@ -3,6 +3,7 @@
 
 import { assert } from './assert.ts'
 import { readClampedInt64, readInt64, writeInt64, readInt32, writeInt32, readInt16, writeInt16 } from './int64.ts'
+import { isError } from './realms.ts'
 
 const EMPTY = new Uint8Array(0)
 // `ignoreBOM` preserves a leading U+FEFF instead of stripping it as a byte-order mark.
@@ -81,7 +82,7 @@ export class ByteReader {
     try {
       return readInt64(this.#bytes, at)
     } catch (error) {
-      if (!(error instanceof RangeError)) throw error
+      if (!isError(error, RangeError)) throw error
       this.fail(error.message)
       return 0
     }
@@ -168,7 +169,7 @@ export class ByteReader {
     try {
       return decoder.decode(view)
     } catch (error) {
-      if (!(error instanceof TypeError)) throw error
+      if (!isError(error, TypeError)) throw error
       this.fail('malformed UTF-8')
       return ''
     }

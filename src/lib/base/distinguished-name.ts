@@ -1,6 +1,8 @@
 // Reads the subject of an X.509 certificate and formats it as Java does (RFC 2253), so that mapping rules and ACLs
 // written for Kafka match. Node.js formats subjects with a different order, escapes and keywords.
 
+import { isError } from './realms.ts'
+
 export interface NameAttribute {
   /** A keyword such as `CN`, or a dotted object identifier. */
   readonly type: string
@@ -47,7 +49,7 @@ export function readSubject(certificate: Buffer): DistinguishedName | undefined 
     if (subject === undefined) return undefined
     return readElements(subject.content).map(({ content }) => readElements(content).map(readAttribute))
   } catch (error) {
-    if (error instanceof RangeError) return undefined
+    if (isError(error, RangeError)) return undefined
     throw error
   }
 }

@@ -6,6 +6,7 @@ import { createRequire } from 'node:module'
 
 import type * as Yaml from 'yaml'
 
+import { isError } from '../base/realms.ts'
 import { redactText } from '../base/secrets.ts'
 import { decodeTextFile } from '../base/text-file.ts'
 
@@ -55,7 +56,7 @@ function readText(path: string): string {
     const { size } = statSync(path)
     bytes = size > FILE_BYTES_MAX ? new Uint8Array(size) : readFileSync(path)
   } catch (error) {
-    throw new ConfigError([`${path}: ${error instanceof Error ? error.message : String(error)}`])
+    throw new ConfigError([`${path}: ${isError(error) ? error.message : String(error)}`])
   }
   if (bytes.length > FILE_BYTES_MAX) {
     throw new ConfigError([`${path}: configuration file is too large: ${bytes.length} bytes, limit ${FILE_BYTES_MAX}`])
@@ -80,7 +81,7 @@ function parsePlainJson(text: string): readonly FileEntry[] | undefined {
   try {
     content = JSON.parse(text)
   } catch (error) {
-    if (!(error instanceof SyntaxError)) throw error
+    if (!isError(error, SyntaxError)) throw error
     return undefined
   }
   if (typeof content !== 'object' || content === null || Array.isArray(content)) return undefined

@@ -3,6 +3,7 @@
 import { noop, runSliced } from '../base/async.ts'
 import { weirError, WeirError } from '../base/error-code.ts'
 import { printable } from '../base/printable.ts'
+import { isError } from '../base/realms.ts'
 import type { Api } from '../kafka/api.ts'
 import { metadata } from '../kafka/messages/cluster-messages.ts'
 import { fetch } from '../kafka/messages/record-messages.ts'
@@ -139,7 +140,7 @@ class SourceClient implements KafkaSource {
       const steps = method.inSteps?.decodeResponse(message, true)
       return steps === undefined ? method.decodeResponse(message) : await runSliced(this.#context.ports.timers, steps)
     } catch (error) {
-      if (!(error instanceof RangeError)) throw error
+      if (!isError(error, RangeError)) throw error
       throw weirError('NETWORK_EXCEPTION', `the source sent a malformed response to ${method.path}: ${error.message}`)
     }
   }

@@ -1,5 +1,6 @@
 // The production implementation of the `onInternalError` port. Logs each error with its stack trace and counts it.
 
+import { isError } from '../base/realms.ts'
 import type { Ports } from '../ports.ts'
 
 /** If this environment variable is 1, internal errors are rethrown as uncaught exceptions. The test suites set it. */
@@ -30,7 +31,7 @@ export function internalErrorReporter(
       suppressed++
       return
     }
-    const stack = error instanceof Error ? (error.stack ?? error.message) : String(error)
+    const stack = isError(error) ? (error.stack ?? error.message) : String(error)
     logger.error('internal error', { ...context, error: stack, ...(suppressed > 0 ? { suppressed } : {}) })
     suppressed = 0
   }

@@ -12,7 +12,7 @@ function canRequire(): boolean {
   try {
     return require('node:path') !== undefined
   } catch (error) {
-    if (error instanceof Error && error.message.startsWith('Dynamic require')) return false
+    if (String(error).startsWith('Error: Dynamic require')) return false
     throw error
   }
 }

@@ -1,5 +1,6 @@
 // Converts node:fs and LevelDB errors to a `DiskError` with the path, the failed operation and advice for operators.
 
+import { isError } from '../base/realms.ts'
 import { DiskError } from '../ports.ts'
 
 const ADVICE: Readonly<Record<string, string>> = {
@@ -41,7 +42,7 @@ interface SystemError extends Error {
 }
 
 function isSystemError(error: unknown): error is SystemError {
-  return error instanceof Error && 'code' in error && typeof error.code === 'string' && 'syscall' in error
+  return isError(error) && 'code' in error && typeof error.code === 'string' && 'syscall' in error
 }
 
 /** Returns the errno name of a failed system call, or undefined for any other error. */

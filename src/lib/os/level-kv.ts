@@ -5,6 +5,7 @@ import { readdir } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 
 import { assert } from '../base/assert.ts'
+import { isError } from '../base/realms.ts'
 import type { DiskError, KeyValueStore, OpenKeyValueStore } from '../ports.ts'
 import { diskError, errnoOf } from './disk-error.ts'
 import { identityOf, nodeDisk } from './node-disk.ts'
@@ -150,13 +151,13 @@ const TEXTS: readonly (readonly [RegExp, string])[] = [
 
 function levelError(error: unknown, path: string, operation: string): DiskError {
   // A failed open is reported as "not open", with the actual error as its cause.
-  const reason = error instanceof Error && codeOf(error.cause) !== undefined ? error.cause : error
+  const reason = isError(error) && codeOf(error.cause) !== undefined ? error.cause : error
   const code = codeOf(reason)
-  if (!(reason instanceof Error) || code === undefined) throw error
+  if (!isError(reason) || code === undefined) throw error
   const byText = TEXTS.find(([text]) => text.test(reason.message))?.[1]
   return diskError(byText ?? CODES[code] ?? (code.startsWith('LEVEL_') ? 'EIO' : code), path, operation, reason)
 }
 
 function codeOf(error: unknown): string | undefined {
-  return error instanceof Error && 'code' in error && typeof error.code === 'string' ? error.code : undefined
+  return isError(error) && 'code' in error && typeof error.code === 'string' ? error.code : undefined
 }

@@ -2,6 +2,7 @@
 
 import { fstatSync, writeFileSync } from 'node:fs'
 
+import { isError } from '../base/realms.ts'
 import type { Logger, Ports } from '../ports.ts'
 import { errnoOf } from './disk-error.ts'
 
@@ -112,8 +113,8 @@ function crash(logger: Logger, reason: string, cause: unknown): never {
 
 function describe(cause: unknown): Readonly<Record<string, string>> {
   if (cause === undefined) return {}
-  if (!(cause instanceof Error)) return { error: String(cause) }
-  const because = cause.cause instanceof Error ? { because: cause.cause.stack ?? cause.cause.message } : {}
+  if (!isError(cause)) return { error: String(cause) }
+  const because = isError(cause.cause) ? { because: cause.cause.stack ?? cause.cause.message } : {}
   return { error: cause.message, stack: cause.stack ?? '', ...because }
 }
 

@@ -5,6 +5,7 @@ import { createReadStream } from 'node:fs'
 
 import type { JSONWebKeySet, JWTVerifyGetKey } from 'jose'
 
+import { isError } from '../base/realms.ts'
 import { backoffMs } from '../base/retry.ts'
 import type { Clock, Logger } from '../ports.ts'
 import { fetchIfResolvable } from './host-lookup.ts'
@@ -84,7 +85,7 @@ export class SigningKeys {
       const { cause, message } = error as Error
       logger.warn('failed to load token signing keys', {
         url: this.#source.keys,
-        reason: cause instanceof Error ? cause.message : message,
+        reason: isError(cause) ? cause.message : message,
         usesLastKeys: this.#keys !== undefined
       })
       this.#failures++

@@ -5,6 +5,7 @@
 import { platform } from 'node:os'
 import { parentPort, Worker, workerData, type MessagePort } from 'node:worker_threads'
 
+import { isError } from '../base/realms.ts'
 import { DiskError } from '../ports.ts'
 import { lowerPriority } from './priority.ts'
 
@@ -178,7 +179,7 @@ export function lowerThreadPriority(): void {
 }
 
 function serializeError(error: unknown): SerializedError {
-  if (!(error instanceof Error)) return { message: String(error), stack: '' }
+  if (!isError(error)) return { message: String(error), stack: '' }
   const { message, stack = '' } = error
   return error instanceof DiskError
     ? { message, stack, disk: { code: error.code, path: error.path } }

@@ -1,5 +1,6 @@
 // Requests an OAuth 2.0 access token with the client credentials grant (RFC 6749, section 4.4).
 
+import { isError } from '../base/realms.ts'
 import { fetchIfResolvable } from './host-lookup.ts'
 
 const TIMEOUT_MS = 10_000
@@ -53,7 +54,7 @@ function parseFields(json: string): Readonly<Record<string, unknown>> {
   try {
     return { ...(JSON.parse(json) as object) }
   } catch (error) {
-    if (!(error instanceof SyntaxError)) throw error
+    if (!isError(error, SyntaxError)) throw error
     return {}
   }
 }

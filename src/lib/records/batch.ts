@@ -14,6 +14,7 @@ import {
   writeInt32,
   writeInt64
 } from '../base/int64.ts'
+import { isError } from '../base/realms.ts'
 import { crc32c } from './crc32c.ts'
 import { isWide, readExactTime, writeExactTime, type ExactTime } from './timestamp.ts'
 
@@ -289,7 +290,7 @@ export function checkNumbers(bytes: Uint8Array, at: number): string | undefined 
     if (!Number.isSafeInteger(first + delta)) return `last offset ${first} + ${delta} exceeds 2^53−1`
     producerId(bytes, at)
   } catch (error) {
-    if (!(error instanceof RangeError)) throw error
+    if (!isError(error, RangeError)) throw error
     return error.message
   }
   return undefined

@@ -6,6 +6,7 @@
 import { isDueTimeKey } from '../base/due-time.ts'
 import { fault, type Fault } from '../base/error-code.ts'
 import { readInt32 } from '../base/int64.ts'
+import { isError } from '../base/realms.ts'
 import { PRODUCED_BATCH_BYTES_MAX } from '../base/size-limits.ts'
 import * as batch from './batch.ts'
 import { codecById, type CompressionCodec } from './compression.ts'
@@ -185,7 +186,7 @@ function expand(codec: CompressionCodec, compressed: Uint8Array, allowance: Allo
   } catch (error) {
     // Deduct the full limit, because the codec may have decompressed that many bytes before it failed.
     allowance.bytes -= limit
-    if (!(error instanceof RangeError)) {
+    if (!isError(error, RangeError)) {
       return invalid(`failed to decompress ${codec.name} data: ${(error as Error).message}`)
     }
     const expansion = `${compressed.length} bytes of ${codec.name} data expand to more than ${limit} bytes`

@@ -3,6 +3,7 @@
 import type { StatusObject } from '@grpc/grpc-js'
 
 import { fault, WeirError } from '../base/error-code.ts'
+import { isError } from '../base/realms.ts'
 import { ErrorBoundary, INTERNAL_ERROR } from '../error-boundary.ts'
 import type { Ports } from '../ports.ts'
 import { statusOfFault } from './grpc-status.ts'
@@ -33,7 +34,7 @@ export class ErrorResponses {
   }
 
   fromDecodingError(error: unknown, path: string): StatusObject {
-    return error instanceof RangeError ? this.malformed(error.message, path) : this.fromError(error, path)
+    return isError(error, RangeError) ? this.malformed(error.message, path) : this.fromError(error, path)
   }
 
   malformed(reason: string, path: string): StatusObject {

@@ -5,6 +5,7 @@ import { status, type StatusObject } from '@grpc/grpc-js'
 
 import { assert } from '../base/assert.ts'
 import type { Fault } from '../base/error-code.ts'
+import { isError } from '../base/realms.ts'
 import type { TransferMemory } from '../base/memory/transfer-memory.ts'
 import { NetworkError, type MessageStream, type StreamHandlers } from '../ports.ts'
 import { FRAME_BYTES } from './call-internals.ts'
@@ -162,7 +163,7 @@ export class CallStream<Out, In> implements MessageStream<Out, In> {
   }
 
   protected decodingFailed(error: unknown): void {
-    if (error instanceof RangeError) this.#fail(status.INVALID_ARGUMENT, 'CANCELLED', error.message)
+    if (isError(error, RangeError)) this.#fail(status.INVALID_ARGUMENT, 'CANCELLED', error.message)
     else this.#transport.handlerFailed(error)
   }
 

@@ -2,6 +2,7 @@
 
 import protobuf from 'protobufjs'
 
+import { isError } from '../base/realms.ts'
 import type { Steps } from '../ports.ts'
 import type { WithEncodedRecords } from './record-encoder.ts'
 import { RECORDS_FIELD } from './record-fields.ts'
@@ -128,14 +129,14 @@ function decodeOrdinary(type: protobuf.Type, bytes: Uint8Array, clamps: boolean)
   try {
     return type.toObject(type.decode(new BoundedReader(bytes, clamps, GENERATED_FIELDS_MAX)), CONVERSION)
   } catch (error) {
-    if (!(error instanceof RangeError)) throw error
+    if (!isError(error, RangeError)) throw error
     return undefined
   }
 }
 
 /** Wraps a decoding error in a RangeError. protobufjs also throws Error and TypeError for malformed input. */
 function malformed(type: protobuf.Type, error: unknown): RangeError {
-  return new RangeError(`${type.name}: ${error instanceof Error ? error.message : String(error)}`, { cause: error })
+  return new RangeError(`${type.name}: ${isError(error) ? error.message : String(error)}`, { cause: error })
 }
 
 /** Encodes a list in slices. This works because protobuf merges concatenated messages and appends their lists. */

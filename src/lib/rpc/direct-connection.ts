@@ -3,6 +3,7 @@
 // replication.
 
 import { every } from '../base/background-task.ts'
+import { isError } from '../base/realms.ts'
 import { writeSmall } from '../os/socket-writes.ts'
 import type { Socket } from '../os/sockets.ts'
 import { frameHead, frameKind, wholeFrame, DirectFrameReader } from './direct-frames.ts'
@@ -70,7 +71,7 @@ export class DirectConnection {
     // An 'error' event is always followed by a 'close' event, so the 'close' listener reports the failure.
     socket.on('error', (error) => {
       // If every address of a name fails, the error itself has no message.
-      const causes = error instanceof AggregateError ? (error.errors as Error[]) : [error]
+      const causes = isError(error, AggregateError) ? (error.errors as Error[]) : [error]
       this.#closeReason = causes.map(({ message }) => message).join(', ')
     })
     socket.once('close', () => {
@@ -94,7 +95,7 @@ export class DirectConnection {
     try {
       this.#reader.push(bytes)
     } catch (error) {
-      if (!(error instanceof RangeError)) throw error
+      if (!isError(error, RangeError)) throw error
       this.#ignoresInput = true
       if (this.#events.oversize === undefined) this.destroy(error.message)
       else this.#events.oversize(error.message)

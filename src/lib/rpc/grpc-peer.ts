@@ -12,6 +12,7 @@ import {
   type Recipient
 } from '../ports.ts'
 import { bareHost, parseAddress } from '../base/address.ts'
+import { isError } from '../base/realms.ts'
 import { asBuffer, CallStream, type StreamTransport, type StreamCodec } from './call-stream.ts'
 import { dialChannel, type DialOptions } from './dial.ts'
 import type { DirectMethods } from './direct-methods.ts'
@@ -252,7 +253,7 @@ function decodeResult<Req, Res>(
   if (response === undefined)
     throw new NetworkError('UNAVAILABLE', `${method.path}: the call completed without a response`)
   const fail = (error: unknown): never => {
-    if (!(error instanceof RangeError)) throw error
+    if (!isError(error, RangeError)) throw error
     throw new NetworkError('UNAVAILABLE', `${method.path}: malformed response: ${error.message}`, error)
   }
   const steps = isForwarded ? method.inSteps?.decodeResponse(response) : undefined

@@ -13,6 +13,7 @@ import {
   type Fault,
   type LeaderHint
 } from '../base/error-code.ts'
+import { isError } from '../base/realms.ts'
 import { isRecordsMethod } from '../base/records-service.ts'
 import { NetworkError } from '../ports.ts'
 import { DETAILS_TRAILER, encodeErrorDetails } from './error-details.ts'
@@ -272,7 +273,7 @@ function parseObject(json: string): Record<string, unknown> | undefined {
   try {
     parsed = JSON.parse(json)
   } catch (error) {
-    if (!(error instanceof SyntaxError)) throw error
+    if (!isError(error, SyntaxError)) throw error
     return undefined
   }
   return typeof parsed === 'object' && parsed !== null ? (parsed as Record<string, unknown>) : undefined

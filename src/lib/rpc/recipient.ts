@@ -4,6 +4,7 @@
 // neither states nor checks a recipient.
 
 import { printable } from '../base/printable.ts'
+import { isError } from '../base/realms.ts'
 import { NetworkError, type Method, type Network, type NodeIdentity, type Peer, type Recipient } from '../ports.ts'
 
 /** Stands for the UUID of a cluster that was formed below feature level 5. */
@@ -77,7 +78,7 @@ export function misdirectedError(path: string, mismatch: Mismatch): NetworkError
 
 /** Returns the mismatch that `error`, or one of its causes, reports. */
 export function mismatchOf(error: unknown): Mismatch | undefined {
-  if (!(error instanceof Error)) return undefined
+  if (!isError(error)) return undefined
   return (error as { readonly mismatch?: Mismatch }).mismatch ?? mismatchOf(error.cause)
 }
 

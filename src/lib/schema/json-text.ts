@@ -4,6 +4,7 @@
 import { Buffer } from 'node:buffer'
 import { types } from 'node:util'
 
+import { isError } from '../base/realms.ts'
 import { InvalidSchemaError, InvalidValueError, quote } from './errors.ts'
 import { MAX_SCHEMA_DEPTH, MAX_SCHEMA_LENGTH, MAX_VALUE_DEPTH, MAX_VALUE_ITEMS } from './limits.ts'
 import { Decimal, type SchemaValue, setField, Timestamp } from './value.ts'
@@ -149,7 +150,7 @@ class JsonReader<T> {
       this.#position = end + 1
       return value
     } catch (error) {
-      if (!(error instanceof SyntaxError)) throw error
+      if (!isError(error, SyntaxError)) throw error
       throw this.#syntaxError('a terminated string with valid escapes')
     }
   }

@@ -8,6 +8,7 @@
 //     boundary. The last batch of a sealed segment therefore ends where the next segment starts. If compaction removes
 //     all records of that batch, an empty batch is kept (see `SegmentList.replace` in broker/log).
 
+import { isError } from '../base/realms.ts'
 import { STORED_BATCH_BYTES_MAX } from '../base/size-limits.ts'
 import {
   BATCH_HEADER_BYTES,
@@ -58,7 +59,7 @@ export function headerFault(bytes: Uint8Array, at: number, left: number): string
   try {
     if (!Number.isSafeInteger(lastOffset(bytes, at))) return 'the last offset exceeds 2^53−1'
   } catch (error) {
-    if (!(error instanceof RangeError)) throw error
+    if (!isError(error, RangeError)) throw error
     return error.message
   }
   return undefined

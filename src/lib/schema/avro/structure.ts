@@ -4,6 +4,7 @@
 import avsc from 'avsc'
 
 import { getOrCreate } from '../../base/maps.ts'
+import { isError } from '../../base/realms.ts'
 import { describeValue } from '../convert.ts'
 import { InvalidSchemaError, quote } from '../errors.ts'
 import { type JsonMap, type JsonNode, printJson } from '../json-text.ts'
@@ -58,7 +59,7 @@ export class StructureParser {
       return type as unknown as Structure
     } catch (error) {
       // A long chain of names that are used before their definitions exhausts the stack.
-      if (error instanceof RangeError) throw nestingError()
+      if (isError(error, RangeError)) throw nestingError()
       const message = this.unmask((error as Error).message.slice(0, MAX_MESSAGE_LENGTH)).slice(0, MAX_MESSAGE_LENGTH)
       const remedy = message.startsWith('undefined type') ? '; define it, or add a reference' : ''
       throw new InvalidSchemaError(message + remedy)

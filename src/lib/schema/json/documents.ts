@@ -1,5 +1,6 @@
 // Resolves `$ref` within a schema and its registered references. A URL is only a name: nothing is ever fetched.
 
+import { isError } from '../../base/realms.ts'
 import { InvalidSchemaError, quote } from '../errors.ts'
 import { readSchemaJson, type JsonMap, type JsonNode } from '../json-text.ts'
 import type { ResolvedReference } from '../types.ts'
@@ -140,7 +141,7 @@ function percentDecode(token: string): string {
   try {
     return decodeURIComponent(token)
   } catch (error) {
-    if (error instanceof URIError) return token
+    if (isError(error, URIError)) return token
     throw error
   }
 }

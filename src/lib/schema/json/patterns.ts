@@ -3,6 +3,7 @@
 
 import { RE2JS, RE2JSException } from 're2js'
 
+import { isError } from '../../base/realms.ts'
 import { runWithTimeout, TIMED_OUT } from '../../os/run-with-timeout.ts'
 import { systemClock } from '../../os/system.ts'
 import { InvalidValueError, quote } from '../errors.ts'
@@ -107,7 +108,7 @@ function compileNative(pattern: string, flags: string): RegExp | undefined {
   try {
     return new RegExp(pattern, flags)
   } catch (error) {
-    if (error instanceof SyntaxError) return undefined
+    if (isError(error, SyntaxError)) return undefined
     throw error
   }
 }

@@ -1,5 +1,6 @@
 // Runs parser requests, and caches parsed schemas, since a registration parses one schema and then compares it.
 
+import { isError } from '../../base/realms.ts'
 import { InvalidSchemaError } from '../errors.ts'
 import type { ParsedSchema, SchemaFormat } from '../format.ts'
 import type { Incompatibility, SchemaSource } from '../types.ts'
@@ -30,7 +31,7 @@ export class RequestRunner {
       }
     } catch (error) {
       // V8 reports a stack overflow and an oversized string or collection as a RangeError.
-      throw error instanceof RangeError ? new InvalidSchemaError(`the schema is too complex: ${error.message}`) : error
+      throw isError(error, RangeError) ? new InvalidSchemaError(`the schema is too complex: ${error.message}`) : error
     }
   }
 

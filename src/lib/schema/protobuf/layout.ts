@@ -17,6 +17,7 @@ import { WireType } from '@bufbuild/protobuf/wire'
 import { Edition, FeatureSet_FieldPresence as Presence } from '@bufbuild/protobuf/wkt'
 
 import { getOrCreate, groupByKey } from '../../base/maps.ts'
+import { isError } from '../../base/realms.ts'
 import { type Field, isGroup, isImplicit, isRequired } from './fields.ts'
 import { scalarOf } from './scalars.ts'
 
@@ -165,7 +166,7 @@ function prepareCodecs(outermostFirst: readonly Layout[]): void {
   try {
     for (const { wire } of outermostFirst.toReversed()) toBinary(wire, fromBinary(wire, new Uint8Array()))
   } catch (error) {
-    if (!(error instanceof RangeError)) throw error
+    if (!isError(error, RangeError)) throw error
     for (const layout of outermostFirst) layout.weight = Infinity
   }
 }

@@ -20,6 +20,7 @@ import { base64Encode, BinaryReader, BinaryWriter, WireType } from '@bufbuild/pr
 import * as wkt from '@bufbuild/protobuf/wkt'
 
 import { getOrCreate } from '../../base/maps.ts'
+import { isError } from '../../base/realms.ts'
 import { quote } from '../errors.ts'
 import { readOptionFields } from './option-value.ts'
 import { Scanner } from './scanner.ts'
@@ -60,7 +61,7 @@ export function applyCustomOptions(file: SourceFile, registry: Registry): void {
         return false
       } catch (error) {
         // The library reports a mismatch with a plain error.
-        if (error instanceof TypeError) throw error
+        if (isError(error, TypeError)) throw error
         return true
       }
     })

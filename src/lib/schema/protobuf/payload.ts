@@ -7,6 +7,7 @@ import { nestedTypes } from '@bufbuild/protobuf/reflect'
 import { BinaryReader, BinaryWriter, type WireType } from '@bufbuild/protobuf/wire'
 
 import { getOrCreate } from '../../base/maps.ts'
+import { isError } from '../../base/realms.ts'
 import { InvalidValueError, quote } from '../errors.ts'
 import type { EncodeOptions, NamedValue } from '../format.ts'
 import { MAX_SCHEMA_DEPTH, MAX_VALUE_DEPTH } from '../limits.ts'
@@ -194,7 +195,7 @@ function skipField(reader: BinaryReader): [number, WireType] | undefined {
     return [number, wireType]
   } catch (error) {
     // The library reports malformed data with plain errors.
-    if (error instanceof TypeError) throw error
+    if (isError(error, TypeError)) throw error
     return undefined
   }
 }
@@ -206,7 +207,7 @@ function readIndexes(reader: BinaryReader): number[] {
     if (length === 0) return [0]
     return length > Math.min(MAX_SCHEMA_DEPTH, reader.len) ? [] : Array.from({ length }, () => reader.sint32())
   } catch (error) {
-    if (error instanceof RangeError || (error as Error).message === 'invalid varint') return []
+    if (isError(error, RangeError) || (error as Error).message === 'invalid varint') return []
     throw error
   }
 }

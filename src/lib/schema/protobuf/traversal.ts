@@ -1,5 +1,6 @@
 // Enforces the limits on a record while it is decoded or encoded, and tracks the field that an error must name.
 
+import { isError } from '../../base/realms.ts'
 import { InvalidValueError } from '../errors.ts'
 import { MAX_VALUE_DEPTH, MAX_VALUE_ITEMS } from '../limits.ts'
 
@@ -41,7 +42,7 @@ export class Traversal {
     } catch (error) {
       const steps = this.#path.splice(0).map((step) => (typeof step === 'number' ? `[${step}]` : `.${step}`))
       if (steps.length > MAX_PRINTED_STEPS) steps.splice(0, steps.length - MAX_PRINTED_STEPS, '…')
-      const problem = error instanceof RangeError ? 'the data ends in the middle of a value' : (error as Error).message
+      const problem = isError(error, RangeError) ? 'the data ends in the middle of a value' : (error as Error).message
       const Failure = error instanceof LimitError ? LimitError : InvalidValueError
       throw new Failure(`${root}${steps.join('')}: ${problem}`, { cause: error })
     }

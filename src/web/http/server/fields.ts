@@ -1,5 +1,6 @@
 // Validates the values in a query or JSON body. An invalid value results in a 400 response that names the field.
 
+import { isError } from '../../../lib/base/realms.ts'
 import { badRequest, type ApiError } from './api-error.ts'
 
 const TEXT_CHARS_MAX = 1_000
@@ -131,7 +132,7 @@ export function parseJson(body: string): unknown {
   try {
     return JSON.parse(body)
   } catch (error) {
-    if (!(error instanceof SyntaxError)) throw error
+    if (!isError(error, SyntaxError)) throw error
     // The parser's message quotes the body, which may contain a password.
     throw badRequest('the request body is not valid JSON')
   }

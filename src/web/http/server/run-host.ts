@@ -1,5 +1,6 @@
 // Runs an application as a host process, which never outlives its broker.
 
+import { isError } from '../../../lib/base/realms.ts'
 import { sendToParent, serveParent } from '../../../lib/os/child-program.ts'
 import type { Socket } from '../../../lib/os/sockets.ts'
 import type { HostMessage } from '../messages.ts'
@@ -27,6 +28,6 @@ export function runHost(
 }
 
 export function internalErrorMessage(error: unknown, route: string): HostMessage {
-  const stack = error instanceof Error ? (error.stack ?? error.message) : String(error)
+  const stack = isError(error) ? (error.stack ?? error.message) : String(error)
   return { kind: 'internal error', stack, route }
 }

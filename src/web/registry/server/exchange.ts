@@ -3,6 +3,7 @@
 import { once } from 'node:events'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 
+import { isError } from '../../../lib/base/realms.ts'
 import { registryError } from '../../../client/schema/registry-error.ts'
 import { parseJson } from '../../http/server/fields.ts'
 import { quote } from '../../../lib/schema/errors.ts'
@@ -121,7 +122,7 @@ function decode(bytes: Uint8Array): string {
   try {
     return UTF8.decode(bytes)
   } catch (error) {
-    if (!(error instanceof TypeError)) throw error
+    if (!isError(error, TypeError)) throw error
     throw registryError(400, 'the request body is not valid UTF-8')
   }
 }

@@ -1,6 +1,7 @@
 // Finds the route of a request. It works on the raw path, because a URL parser removes the segments `.` and `..`, even
 // if they are percent-encoded, which would turn a change of such a subject into a change of the whole registry.
 
+import { isError } from '../../../lib/base/realms.ts'
 import { registryError } from '../../../client/schema/registry-error.ts'
 import { quote } from '../../../lib/schema/errors.ts'
 import type { Route, RouteRequest } from './route.ts'
@@ -41,7 +42,7 @@ function decodeSegment(segment: string): string {
   try {
     return decodeURIComponent(segment)
   } catch (error) {
-    if (!(error instanceof URIError)) throw error
+    if (!isError(error, URIError)) throw error
     throw registryError(400, `the path segment ${quote(segment)} is not percent-encoded UTF-8`)
   }
 }
