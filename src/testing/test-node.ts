@@ -93,7 +93,7 @@ export class TestNode {
     this.id = id
     this.#shared = shared
     const root = shared.options.directory
-    this.directory = join(root ?? '/memory', `${kind}-${id}`)
+    this.directory = root === undefined ? `/memory/${kind}-${id}` : join(root, `${kind}-${id}`)
     this.#storage = root === undefined ? memoryStorage(`${this.directory}/meta`) : DISK_STORAGE
   }
 
