@@ -2,9 +2,11 @@
 
 MOCHA := node_modules/.bin/mocha
 SOURCE_DIRS := src controller broker test
+COMMA := ,
 
 # Tests that have their own targets, because they take minutes each or need third-party clients.
-LONG := $(addprefix dist/test/system/,e2e/long/% interop/% console/browser/% buckets/% deploy/% examples/% kubernetes/%)
+LONG := $(addprefix dist/test/system/,e2e/long/% interop/% console/browser/% buckets/% deploy/% examples/% kubernetes/% \
+	platforms/%)
 # The system tests and the tests of tools. They belong to `make test-slow`, except for SMOKE.
 SLOW_DIRS := dist/test/system/% dist/test/tools/%
 SMOKE := dist/test/system/e2e/failover.test.js dist/test/system/docs/manual.test.js
@@ -65,7 +67,7 @@ WEIR := node dist/src/cli/main.js
 
 .PHONY: build test test-slow test-sample release-check e2e lint verify fix proto proto-check proto-breaking proto-builds demo bench bench-kafka bench-mirror profile cluster fuzz clean test-nodes drill-smoke interop \
 	interop-mirrors bad-network pack pack-test pack-test-all test-examples kafka-messages kafka-responses differential sim sim-shrink sim-raft sim-traffic mutants compat-sample docs \
-	drill-upgrade drill-disk-fault test-buckets test-console test-deploy test-kubernetes test-memory help coverage soak bench-tiering bench-schemas bench-grpc bench-clients schema-verdicts schema-contracts
+	drill-upgrade drill-disk-fault test-buckets test-console test-deploy test-kubernetes test-platforms test-memory help coverage soak bench-tiering bench-schemas bench-grpc bench-clients schema-verdicts schema-contracts
 
 # Installs when node_modules is missing or older than the lock file.
 node_modules/.package-lock.json: package-lock.json
@@ -307,6 +309,12 @@ test-deploy: build
 # Tests the Helm chart against a Kubernetes control plane. Requires root, and micromamba to install missing programs.
 test-kubernetes: build
 	@.ci/test-kubernetes
+
+# Tests the installed tarballs on other platforms and test runners. PLATFORMS=jest,exfat selects files, SHORT=1 omits the
+# tests with `@slow` in their title, and TARBALLS=dir uses the output of an earlier `make pack`.
+test-platforms: build
+	@$(MOCHA) $(if $(SHORT),--fgrep @slow --invert) \
+		$(patsubst %,'dist/test/system/platforms/%*.test.js',$(or $(subst $(COMMA), ,$(PLATFORMS)),*))
 
 # Runs Kafka clients over a faulty network against Weir and Kafka. Options: CLIENTS=kafkajs, SEED=2 (other faults).
 bad-network: build

@@ -4,16 +4,16 @@
 // Avoid a named import of `createRequire`. Applications often declare that name at the top of an ES module bundle, and
 // the two declarations would clash.
 import Module from 'node:module'
+import { types } from 'node:util'
 
-/** Returns the package's exports, or undefined if the package is not installed. */
+/** Returns the package's exports, or undefined if the package is not installed or fails to load. */
 export function loadNativePackage(name: '@node-rs/crc32' | 'koffi' | 'lz4-napi' | 'snappy'): unknown {
   // In a CommonJS bundle, `import.meta` is empty.
   const load = Module.createRequire(import.meta.url ?? __filename)
   try {
-    load.resolve(name)
+    return load(name)
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'MODULE_NOT_FOUND') return undefined
-    throw error
+    if (!types.isNativeError(error)) throw error
+    return undefined
   }
-  return load(name)
 }
