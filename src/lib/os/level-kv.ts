@@ -1,6 +1,6 @@
 // Implements the KeyValueStore port with LevelDB. Keys and values are byte arrays.
 
-import { Level } from 'level'
+import type { Level } from 'level'
 import { readdir } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 
@@ -18,8 +18,10 @@ type Database = Level<Uint8Array, Uint8Array> & {
 
 /** Opens a store. Rejects with DiskError, whose code is EBUSY if any process already has the store open. */
 export const levelStore: OpenKeyValueStore = async (path) => {
+  // The add-on is loaded here, because a cluster in memory must start without it.
+  const level = await import('level')
   // Compression is disabled, so that table files can be verified without a decompressor.
-  const database = new Level<Uint8Array, Uint8Array>(path, {
+  const database = new level.Level<Uint8Array, Uint8Array>(path, {
     keyEncoding: 'view',
     valueEncoding: 'view',
     compression: false
