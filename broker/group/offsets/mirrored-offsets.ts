@@ -34,12 +34,20 @@ export interface MirroredOffsetsDependencies {
   checkMetadata(metadata: string): Fault | undefined
 }
 
+interface CompletedRound {
+  readonly round: CopyRound
+  /** The monotonic time at which it ended. */
+  readonly atMs: number
+  /** False for the first round after loading, which may have delivered some groups to the previous coordinator. */
+  readonly isWhole: boolean
+}
+
 export class MirroredOffsets {
   readonly #deps: MirroredOffsetsDependencies
   /** The latest round of each mirror. It need not be durable, because a request is valid in one leader epoch. */
   readonly #rounds = new Map<string, CopyRound>()
-  /** For each mirror, the monotonic time at which the latest complete round ended, and that round. */
-  readonly #completed = new Map<string, { readonly atMs: number; readonly round: CopyRound }>()
+  /** The latest complete round of each mirror. */
+  readonly #completed = new Map<string, CompletedRound>()
   /** When the source last had offsets of the same group and topic. The default is `#loadedMs`. */
   readonly #seen = new WeakMap<CommittedOffset, { readonly atMs: number; readonly round: CopyRound }>()
   readonly #loadedMs: number
@@ -72,12 +80,17 @@ export class MirroredOffsets {
   /** Records that `round` has delivered every group that the source has. */
   complete(round: CopyRound): void {
     if (this.#enter(round) !== undefined) return
-    this.#completed.set(round.mirror, { atMs: this.#deps.context.clock.monotonicMs(), round })
+    const previous = this.#completed.get(round.mirror)
+    const isWhole = previous !== undefined && (previous.isWhole || isBefore(previous.round, round))
+    this.#completed.set(round.mirror, { atMs: this.#deps.context.clock.monotonicMs(), isWhole, round })
   }
 
   /**
    * An offset in a mirrored topic expires only if the source is known to have been without it for `retentionMs`. A copy
    * in a promoted topic is renewed first, because its timestamp says nothing about when its group was last active.
+   *
+   * After a failover, the stored timestamp stands in for the time at which the source last had the offset. That of a
+   * local commit is never renewed, so this coordinator must also have seen that the source lacks the offset now.
    */
   mayExpire({ committed }: StoredOffset, retentionMs: number): boolean {
     const topic = this.#topicOf(committed)
@@ -87,7 +100,9 @@ export class MirroredOffsets {
     if (seen !== undefined && !isBefore(seen.round, completed.round)) return false
     if (completed.atMs - (seen?.atMs ?? this.#loadedMs) >= retentionMs) return true
     const { context } = this.#deps
-    if (committed.isCopied !== true || !supports(context.image(), 'renewedCopies')) return false
+    const hasUsableTimestamp =
+      committed.isCopied === true ? supports(context.image(), 'renewedCopies') : completed.isWhole && seen === undefined
+    if (!hasUsableTimestamp) return false
     const completedWallMs = (context.clock.agreedMs() ?? 0) - (context.clock.monotonicMs() - completed.atMs)
     return completedWallMs - committed.commitTimestamp >= retentionMs * (1 + RENEWAL_PART)
   }

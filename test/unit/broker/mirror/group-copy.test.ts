@@ -147,6 +147,27 @@ describe("the copying of a mirror's groups", () => {
       expect(await fixture.offsets()).to.deep.equal({ t: 10 })
     })
 
+    it('that were committed here expire although the coordinator restarts often, unless the source has them', async () => {
+      for (const topic of ['t', 'u']) await commit(topic, 10)
+      for (let step = 1; step <= 5; step++) {
+        expect(await fixture.offsets()).to.deep.equal({ t: 10, u: 10 })
+        await fixture.time.advance(RETENTION_MS / 4 - CHECK_MS)
+        await reload()
+        for (let round = 0; round < 2; round++) {
+          await fixture.time.advance(1)
+          await fixture.copy({ t: 3 })
+        }
+        await fixture.time.advance(CHECK_MS)
+      }
+      expect(await fixture.offsets()).to.deep.equal({ t: 10 })
+
+      // The previous coordinator has received the group in this round.
+      await reload()
+      fixture.groups.completeCopyRound(fixture.sent.at(-1)!)
+      await fixture.time.advance(CHECK_MS)
+      expect(await fixture.offsets()).to.deep.equal({ t: 10 })
+    })
+
     it('expire while mirrored only if the source is known not to have them', async () => {
       await fixture.copy({ t: 10, u: 10 })
       await fixture.time.advance(2 * RETENTION_MS)
