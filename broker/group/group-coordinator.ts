@@ -600,6 +600,14 @@ export class GroupCoordinator {
     return failure
   }
 
+  hasOffsets(groupId: string): boolean {
+    return callShard(
+      this.#findShard(groupId, true),
+      (shard) => shard.hasOffsets(groupId),
+      () => false
+    )
+  }
+
   /** Returns true if any offset in the request is lower than the group's committed offset for that partition. */
   movesBack(request: CommitRequest): boolean {
     return callShard(
@@ -611,12 +619,13 @@ export class GroupCoordinator {
 
   /**
    * Like `commit`, but for an administrator who resets a group's offsets. Writes an audit log line for each partition,
-   * unless `isLogged` returns false for the outcome.
+   * unless `isLogged` returns false for the outcome. `isRoutine` is that of `AuditedChange`.
    */
   async reset(
     request: CommitRequest,
     principal: Principal,
-    isLogged: (outcome: Result<readonly PartitionCommitResult[]>) => boolean = () => true
+    isLogged: (outcome: Result<readonly PartitionCommitResult[]>) => boolean = () => true,
+    isRoutine = false
   ): Promise<Result<readonly PartitionCommitResult[]>> {
     const { groupId, offsets } = request
     const isCoordinator = this.#findShard(groupId, true).ok
@@ -625,7 +634,8 @@ export class GroupCoordinator {
     for (const [index, { offset, partition, topic }] of offsets.entries()) {
       if (index > 0 && index % AUDIT_LINES_PER_TURN === 0) await yieldToEventLoop(this.#timers)
       const failure = committed.ok ? committed.value[index]!.fault : committed.fault
-      this.#audit(principal, 'Groups/ResetOffsets', groupId, failure, { topic, partition, offset })
+      const change = { name: groupId, request: { topic, partition, offset }, fault: failure, isRoutine }
+      auditChange(this.#access, principal, 'Groups/ResetOffsets', change)
     }
     return committed
   }

@@ -302,6 +302,10 @@ export class GroupShard implements Shard<GroupRecord> {
     })
   }
 
+  hasOffsets(groupId: string): boolean {
+    return this.#offsets.has(groupId)
+  }
+
   #checkCommit(request: CommitRequest): Fault | undefined {
     const { generationIdOrMemberEpoch, groupInstanceId, isTxnOffsetCommit = false, memberId } = request
     if (this.shares.has(request.groupId)) return notConsumerGroup(request.groupId)

@@ -29,6 +29,8 @@ export class OffsetResets {
    * - The commit moves an offset backward.
    * - This connection is trying to commit an offset for a partition for the first time.
    * - This connection has successfully committed an offset for a partition for the first time.
+   *
+   * The lines for groups without offsets are rate-limited, because a client may use a new group for each request.
    */
   commit(client: ConnectionContext, request: CommitRequest): Promise<CommitResult> {
     if (request.generationIdOrMemberEpoch >= 0) return this.#groups.commit(request, client.principal)
@@ -36,7 +38,8 @@ export class OffsetResets {
     return this.#groups.reset(
       request,
       client.principal,
-      (committed) => this.#recordCommit(client, request, committed) || movesBack
+      (committed) => this.#recordCommit(client, request, committed) || movesBack,
+      !this.#groups.hasOffsets(request.groupId)
     )
   }
 

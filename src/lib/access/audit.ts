@@ -7,8 +7,9 @@ import { isKnownSetting } from '../config/admin-keys.ts'
 import type { Clock, LogFields, Logger } from '../ports.ts'
 
 /**
- * The maximum number of denied requests that are logged per `PERIOD_MS`. Failed administrative changes have a separate
- * limit of the same size. Events over the limit are only counted, so that a retrying client cannot fill the disk.
+ * The maximum number of denied requests that are logged per `PERIOD_MS`. Failed administrative changes, and the
+ * resources with routine changes, have separate limits of the same size. Events over the limit are only counted, so
+ * that a retrying client cannot fill the disk.
  */
 const LINES_MAX = 100
 const PERIOD_MS = 10_000
@@ -55,18 +56,22 @@ export interface AuditedChange {
    * before it restarted.
    */
   readonly isRepeat?: boolean
+  /** True if the change replaces nothing, and ordinary clients make it too, such as the first commit of a group. */
+  readonly isRoutine?: boolean
 }
 
 export class AuditLog {
   readonly #logger: Logger
   readonly #denials: LogRateLimiter
   readonly #failures: LogRateLimiter
+  readonly #routine: LogRateLimiter
 
   constructor({ clock, logger }: { readonly clock: Clock; readonly logger: Logger }) {
     // A user who may change log.level must not be able to hide that change, or later ones.
     this.#logger = logger.neverQuieter?.() ?? logger
     this.#denials = new LogRateLimiter(clock)
     this.#failures = new LogRateLimiter(clock)
+    this.#routine = new LogRateLimiter(clock)
   }
 
   recordDenial(principal: Principal, operation: string, resource: string): void {
@@ -78,13 +83,14 @@ export class AuditLog {
   }
 
   /**
-   * Logs an administrative change. Changes that succeeded or may have succeeded are never rate-limited. Changes that
-   * nodes initiate themselves are not logged.
+   * Logs an administrative change. Changes that succeeded or may have succeeded are never rate-limited, unless they
+   * are routine. Changes that nodes initiate themselves are not logged.
    */
-  record(principal: Principal, { fault, isRepeat = false, method, request = {}, resource }: AuditedChange): void {
+  record(principal: Principal, change: AuditedChange): void {
+    const { fault, isRepeat = false, isRoutine = false, method, request = {}, resource } = change
     if (principal.type === 'Node' || (fault !== undefined && AUTHORIZATION_ERRORS.has(fault.code))) return
     const outcome = fault === undefined ? 'changed' : UNKNOWN_OUTCOME_ERRORS.has(fault.code) ? 'unknown' : 'failed'
-    const extraFields = outcome === 'failed' ? this.#failures.take() : {}
+    const extraFields = outcome === 'failed' ? this.#failures.take() : isRoutine ? this.#routine.take(resource) : {}
     if (extraFields === undefined) return
     this.#log(outcome === 'changed' ? 'info' : 'warn', outcome, principal, {
       method,
@@ -116,6 +122,8 @@ class LogRateLimiter {
   #periodStartMs = -Infinity
   #lines = 0
   #unlogged = 0
+  /** The keys that have been logged in this period. */
+  readonly #keys = new Set<string>()
 
   constructor(clock: Clock) {
     this.#clock = clock
@@ -123,19 +131,22 @@ class LogRateLimiter {
 
   /**
    * Returns undefined if the line exceeds the rate limit and must be dropped. Otherwise returns extra log fields, which
-   * contain the number of previously dropped lines, if any.
+   * contain the number of previously dropped lines, if any. The lines with the same `key` count as one.
    */
-  take(): LogFields | undefined {
+  take(key?: string): LogFields | undefined {
     const nowMs = this.#clock.monotonicMs()
     if (nowMs - this.#periodStartMs >= PERIOD_MS) {
       this.#periodStartMs = nowMs
       this.#lines = 0
+      this.#keys.clear()
     }
+    if (key !== undefined && this.#keys.has(key)) return {}
     if (this.#lines >= LINES_MAX) {
       this.#unlogged++
       return undefined
     }
     this.#lines++
+    if (key !== undefined) this.#keys.add(key)
     const unlogged = this.#unlogged
     this.#unlogged = 0
     return unlogged === 0 ? {} : { unlogged }

@@ -8,7 +8,7 @@ import { API_OPERATIONS, operationOf, type ApiOperation, type OperationName, typ
 /** An operation whose audit entries name resources of one type. */
 export type AuditedOperation = OperationWith<{ readonly audit: Exclude<ApiOperation['audit'], 'split'> }>
 
-interface Change extends Pick<AuditedChange, 'fault' | 'request'> {
+interface Change extends Pick<AuditedChange, 'fault' | 'isRoutine' | 'request'> {
   /** The name of the resource. Absent for the cluster. */
   readonly name?: string | undefined
 }
