@@ -391,6 +391,12 @@ export class LogManager {
     this.#journal.saveState().catch(ignoreDiskError)
   }
 
+  /** Call it once the cluster can no longer be rolled back to release 0.5. */
+  enableProducerEviction(): void {
+    const { producerTable } = this.#options
+    if (producerTable !== undefined) producerTable.isEvicting = true
+  }
+
   /** Starts to record which files exist. Call it once the cluster can no longer be rolled back to release 0.4. */
   enableSegmentLists(): void {
     if (this.#hasSegmentLists) return

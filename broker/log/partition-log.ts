@@ -60,9 +60,10 @@ export type AppendResult = Result<{
 /**
  * Who built a batch. A broker's own batch, such as a dead letter, gets a segment of its own if it is larger than
  * segment.bytes. A batch of `Records.Publish` may start a producer epoch at any sequence number.
- * A coordinator may use some of the disk space that producers may not.
+ * A coordinator may use some of the disk space that producers may not. A rebuilding client may retry a batch with
+ * new timestamps.
  */
-export type AppendOrigin = 'client' | 'broker' | 'publish' | 'coordinator'
+export type AppendOrigin = 'client' | 'rebuildingClient' | 'broker' | 'publish' | 'coordinator'
 
 export type { LogRead, ReadRequest }
 
@@ -209,6 +210,7 @@ export class PartitionLog {
     const stamped = core.config.messageTimestampType === 'LogAppendTime'
     const checked = core.producers.check(batch, 0, core.deps.clock.wallMs(), {
       isPublished: origin === 'publish',
+      isRebuilt: origin === 'rebuildingClient',
       isStamped: stamped
     })
     if (!checked.ok) return checked

@@ -16,6 +16,7 @@ export function followFeatureLevel(metadata: MetadataLoader, logs: LogManager, m
     if (featureLevel > OLDEST_FEATURE_LEVEL) logs.enableJournal()
     if (featureLevel >= FEATURE_LEVELS.diskFaults) logs.enableReplicaState()
     if (featureLevel >= FEATURE_LEVELS.lineage) logs.enableSegmentLists()
+    if (featureLevel >= FEATURE_LEVELS.producerEviction) logs.enableProducerEviction()
     return Promise.resolve()
   })
 }

@@ -49,6 +49,8 @@ const IMPLICIT_ADD_PARTITIONS_FROM = 12
 const ZSTD_FROM = 7
 /** The first Produce version that identifies topics by id (KIP-516). */
 const IDS_FROM = 13
+/** The last Produce version of KafkaJS, which builds a batch again for each retry. Nothing else identifies it. */
+const REBUILDS_UNTIL = 7
 /** The work in one event loop iteration. One unit of work is an append to a log that already has records. */
 const WORK_PER_TURN = 1_000
 /** The first append to a log creates its index files. */
@@ -85,6 +87,7 @@ export function produceHandler(deps: ProduceDependencies): ApiHandler {
             principal: client.principal,
             clientId: client.clientId,
             isKafka: true,
+            origin: version <= REBUILDS_UNTIL ? 'rebuildingClient' : 'client',
             acks: request.acks,
             timeoutMs,
             partitions,

@@ -27,6 +27,8 @@ import { isLossPadding } from '../../../src/lib/records/padding.ts'
 import { markerAt } from '../../../src/lib/records/record.ts'
 import type { RecordKeyWalker } from '../../../src/lib/records/record-key-walker.ts'
 import type { AbortedTransaction } from '../../../src/lib/storage/aborted-index.ts'
+import type { EvictedRange } from '../../../src/lib/storage/producer-snapshot.ts'
+import { EvictedProducers } from '../producer/evicted-producers.ts'
 import { AbortedBatches } from './aborted-batches.ts'
 import type { OffsetMap } from './offset-map.ts'
 
@@ -42,6 +44,8 @@ export interface RetentionRules {
   readonly endOffset: number
   /** The last offset of each batch that holds the state of an active producer. */
   readonly producerEnds: readonly number[]
+  /** The producers that would still be active if they had not been evicted. */
+  readonly evictedRanges: readonly EvictedRange[]
   /**
    * The current epoch of each active producer, keyed by producer id. A producer is listed only if it has not yet
    * written a batch in its current epoch.
@@ -81,6 +85,7 @@ export class BatchRetention implements RecordFilter {
   readonly #pass: CompactionPass
   readonly #rules: RetentionRules
   readonly #producerEnds: ReadonlySet<number>
+  readonly #evicted = new EvictedProducers()
   readonly #aborted: AbortedBatches
   /** True if the tombstones or the marker in the current batch may be purged. */
   #canPurge = false
@@ -91,6 +96,7 @@ export class BatchRetention implements RecordFilter {
     this.#pass = pass
     this.#rules = rules
     this.#producerEnds = new Set(rules.producerEnds)
+    for (const range of rules.evictedRanges) this.#evicted.add(range)
     this.#aborted = new AbortedBatches(rules.aborted)
   }
 
@@ -99,6 +105,7 @@ export class BatchRetention implements RecordFilter {
    * every batch, in offset order. The following batches are retained even if all of their records are removed:
    *   - The latest batches of each active producer, from which a new replica recognizes retries. If the producer
    *     has no batch in its current epoch, the marker that records the epoch is retained instead.
+   *   - The batches that an evicted producer may retry, for the same reason.
    *   - The first batch of each leader epoch, because followers and recovery derive the epoch's start offset from it. A
    *     later start offset could hide the divergence of a replica that rejoins.
    *   - The last batch of a segment, because there must be no offset gap between two segments.
@@ -116,12 +123,17 @@ export class BatchRetention implements RecordFilter {
     }
     // A coordinator that loads the log must learn where records were lost.
     if (isLossPadding(bytes, at)) return wholeBatch(bytes, at)
-    const mustStay = isNeeded || (id >= 0 && this.#producerEnds.has(last))
+    const mustStay = isNeeded || (id >= 0 && (this.#producerEnds.has(last) || this.#isOfEvicted(bytes, at)))
     const retained = this.#retainedBatch(bytes, at) ?? (mustStay ? emptiedBatch(bytes, at) : undefined)
     const { keepsTransaction } = this.#pass
     if (isTransactional(bytes, at))
       keepsTransaction.set(id, retained !== undefined || keepsTransaction.get(id) === true)
     return retained
+  }
+
+  /** A transactional batch is retried only within its transaction, during which its producer is not evicted. */
+  #isOfEvicted(bytes: Uint8Array, at: number): boolean {
+    return !isTransactional(bytes, at) && this.#evicted.mayContain(bytes, at)
   }
 
   #retainedBatch(bytes: Uint8Array, at: number): Uint8Array | undefined {

@@ -370,7 +370,7 @@ export class LogCompaction {
     const { clock } = this.#deps
     const { compaction, indexIntervalBytes } = this.#log.config()
     const endOffset = group.at(-1)!.nextOffset
-    const { aborted, lastOffsets, markerEpochs } = this.#producers
+    const { aborted, evictedRanges, lastOffsets, markerEpochs } = this.#producers
     const { abortMarkers, purgedOffset, removed } = await cleaning.rewrite(
       {
         ...this.#log.source(),
@@ -380,6 +380,7 @@ export class LogCompaction {
         ...limits,
         aborted: aborted.within(0, endOffset),
         producerEnds: lastOffsets.filter((offset) => offset < endOffset),
+        evictedRanges: [...evictedRanges],
         markerEpochs,
         purgeLimit: this.#heldPurgeLimit,
         deleteRetentionMs: compaction?.deleteRetentionMs ?? 0,

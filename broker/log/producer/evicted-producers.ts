@@ -1,12 +1,14 @@
 // A summary of the producers that a partition has evicted. Its size is fixed, however many they are.
 //
-// It tells which batches may be retries of batches that the partition no longer remembers. It never misses one, and
-// seldom suspects another batch: a retry has the id, the sequence number and the timestamps of the original, whereas a
-// producer that resumes has a higher sequence number or a later timestamp than those with similar ids had.
+// It tells which batches may be retries of batches that the partition no longer remembers. It seldom suspects
+// another batch: a retry has the id, the sequence number and the timestamps of the original, whereas a producer that
+// resumes has a higher sequence number or a later timestamp than those with similar ids had. Only a rebuilt retry that
+// is later than `REBUILT_RETRY_MS` can be missed.
 
 import {
   baseSequence,
   baseTimestamp,
+  isTransactional,
   maxTimestamp,
   producerEpoch,
   producerId,
@@ -21,6 +23,19 @@ const RANGES_MAX = 16
 const TIME_MAX = Number.MAX_SAFE_INTEGER
 /** Exceeds every epoch, because the epochs of a derived id start again at 0. */
 const LATER_GENERATION = 2 ** 15
+/**
+ * How much later than the original a rebuilt retry is expected. By default, KafkaJS waits up to 30 s for a response and
+ * then up to 30 s before it retries. A longer time would reject more new batches.
+ */
+const REBUILT_RETRY_MS = 120_000
+
+/** Why the timestamps of a retry may differ from those in the log. */
+export interface RetryTimestamps {
+  /** True if the log replaces the timestamps of batches with their append times. */
+  readonly isStamped?: boolean
+  /** True if the client may build a batch again for each attempt, with the current time. */
+  readonly isRebuilt?: boolean
+}
 
 export class EvictedProducers {
   /** Ordered by id. They do not overlap. */
@@ -36,8 +51,7 @@ export class EvictedProducers {
     return this.#ranges.find(({ firstId, lastId }) => firstId <= family && family <= lastId)
   }
 
-  /** `isStamped` is true if the log replaces the timestamps of batches with their append times. */
-  mayContain(bytes: Uint8Array, at: number, isStamped: boolean): boolean {
+  mayContain(bytes: Uint8Array, at: number, { isRebuilt = false, isStamped = false }: RetryTimestamps = {}): boolean {
     const range = this.find(producerId(bytes, at))
     if (range === undefined) return false
     // After a failed batch, Kafka clients resend the batches that followed it in a new epoch, with new sequence numbers.
@@ -46,9 +60,10 @@ export class EvictedProducers {
     if (isComparable && producerEpoch(bytes, at) === range.epoch && baseSequence(bytes, at) > range.sequence)
       return false
     const newest = maxTimestamp(bytes, at)
-    return (
-      Math.min(baseTimestamp(bytes, at), newest) <= range.lastTimestamp && (isStamped || newest >= range.firstTimestamp)
-    )
+    // A rebuilt retry keeps its epoch, and no producer is evicted during a transaction.
+    const mayBeLater = isRebuilt && producerEpoch(bytes, at) <= range.epoch && !isTransactional(bytes, at)
+    const latest = range.lastTimestamp + (mayBeLater ? REBUILT_RETRY_MS : 0)
+    return Math.min(baseTimestamp(bytes, at), newest) <= latest && (isStamped || newest >= range.firstTimestamp)
   }
 
   addProducer(id: number, producer: TrackedProducer): void {

@@ -42,7 +42,7 @@ import {
 import type { ProducerChecksums } from '../../../src/lib/storage/replica-state.ts'
 import { AbortedTransactions } from './aborted-transactions.ts'
 import { AwaitedBatches } from './awaited-batches.ts'
-import { EvictedProducers } from './evicted-producers.ts'
+import { EvictedProducers, type RetryTimestamps } from './evicted-producers.ts'
 import { OpenTransactions } from './open-transactions.ts'
 import { familyOf, isDerived, isLaterGeneration } from './producer-generations.ts'
 import { PRODUCERS_MAX, roundSize, type IdleProducer, type ProducerTable, type TableMember } from './producer-table.ts'
@@ -87,11 +87,9 @@ export interface ProducerStateOptions {
 }
 
 /** How the log that a batch is checked for treats it. */
-export interface CheckOptions {
+export interface CheckOptions extends RetryTimestamps {
   /** True for `Records.Publish`, whose epochs start at any sequence number, and which checks for eviction itself. */
   readonly isPublished?: boolean
-  /** True if the log replaces the timestamps of batches with their append times. */
-  readonly isStamped?: boolean
 }
 
 export class ProducerState implements TableMember {
@@ -158,10 +156,10 @@ export class ProducerState implements TableMember {
 
   /** True if the state knows no producer, not even an evicted one. */
   get isEmpty(): boolean {
-    return this.count === 0 && this.#ranges.length === 0
+    return this.count === 0 && this.evictedRanges.length === 0
   }
 
-  get #ranges(): readonly EvictedRange[] {
+  get evictedRanges(): readonly EvictedRange[] {
     return this.#evicted?.ranges ?? []
   }
 
@@ -181,7 +179,7 @@ export class ProducerState implements TableMember {
     return Math.min(
       oldest?.lastSeenMs ?? Infinity,
       this.#awaited?.firstUntilMs ?? Infinity,
-      ...this.#ranges.map(({ lastSeenMs }) => lastSeenMs)
+      ...this.evictedRanges.map(({ lastSeenMs }) => lastSeenMs)
     )
   }
 
@@ -213,7 +211,7 @@ export class ProducerState implements TableMember {
   /** True if the log contains a transaction marker of a known or evicted producer, or a copied transaction. */
   get hasMarkers(): boolean {
     for (const producer of this.#producers.values()) if (producer.coordinatorEpoch !== NO_COORDINATOR_EPOCH) return true
-    return this.#ranges.some(({ hasMarkers }) => hasMarkers)
+    return this.evictedRanges.some(({ hasMarkers }) => hasMarkers)
   }
 
   /** The known producers, ordered from least to most recently active. */
@@ -330,9 +328,9 @@ export class ProducerState implements TableMember {
     return checked.ok || first > known.lastSequence ? checked : (this.#checkEvicted(bytes, at, options) ?? checked)
   }
 
-  #checkEvicted(bytes: Uint8Array, at: number, { isPublished, isStamped = false }: CheckOptions): Err | undefined {
-    if (isPublished === true || baseSequence(bytes, at) < 0 || this.#evicted?.mayContain(bytes, at, isStamped) !== true)
-      return undefined
+  #checkEvicted(bytes: Uint8Array, at: number, options: CheckOptions): Err | undefined {
+    if (options.isPublished === true || baseSequence(bytes, at) < 0) return undefined
+    if (this.#evicted?.mayContain(bytes, at, options) !== true) return undefined
     return err(
       'UNKNOWN_PRODUCER_ID',
       `this batch of producer ${producerId(bytes, at)} may already be in the log: the partition has evicted the ` +
@@ -506,7 +504,8 @@ export class ProducerState implements TableMember {
   }
 
   #evictRound(): void {
-    let left = roundSize(this.count)
+    // Release 0.5 evicts one producer at a time.
+    let left = this.#table?.isEvicting === false ? 1 : roundSize(this.count)
     for (const { id } of this.idle()) {
       this.evict(id)
       if (--left === 0) return
@@ -573,7 +572,7 @@ export class ProducerState implements TableMember {
   #entries(
     select: (id: number, producer: TrackedProducer) => { batches: StoredBatch[]; currentTxnFirstOffset: number }
   ): ProducerEntry[] {
-    const entries = this.#ranges.flatMap(rangeNotes)
+    const entries = this.evictedRanges.flatMap(rangeNotes)
     let noted: ProducerActivity | undefined
     for (const [id, producer] of this.#producers) {
       const { batches, currentTxnFirstOffset } = select(id, producer)
@@ -627,7 +626,9 @@ export class ProducerState implements TableMember {
         this.#loadEntry(entry, activity ?? { lastSeenMs: Math.max(entry.timestamp, seenMs), aheadSeconds: 0 }),
       (range) => (this.#evicted ??= new EvictedProducers()).add(range)
     )
-    this.#hasUnknownTimes = [...this.#producers.values(), ...this.#ranges].some((one) => one.lastSeenMs === UNKNOWN_MS)
+    this.#hasUnknownTimes = [...this.#producers.values(), ...this.evictedRanges].some(
+      (one) => one.lastSeenMs === UNKNOWN_MS
+    )
     return undefined
   }
 
@@ -639,8 +640,8 @@ export class ProducerState implements TableMember {
     const other = new ProducerState()
     other.load(bytes, seenMs)
     this.#hasUnknownTimes ||= other.#hasUnknownTimes
-    let hasChanged = other.#ranges.length > 0
-    for (const range of other.#ranges) (this.#evicted ??= new EvictedProducers()).add(range)
+    let hasChanged = other.evictedRanges.length > 0
+    for (const range of other.evictedRanges) (this.#evicted ??= new EvictedProducers()).add(range)
     for (const [id, producer] of other.#producers) {
       if (other.transactions.has(id)) continue
       const known = this.#findLocal(id)

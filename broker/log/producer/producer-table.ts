@@ -38,6 +38,11 @@ export class ProducerTable implements ClientTable {
   awaited = 0
   /** The number of producers that cannot be evicted. */
   openTransactions = 0
+  /**
+   * False below feature level 5. Release 0.5 skips the summary of evicted producers in a snapshot, so it would store
+   * their retries again after a rollback, or after it has received that snapshot as a new replica.
+   */
+  isEvicting = false
   readonly #budget: ProducerBudget
   /** The partitions that have producers. */
   readonly #members = new Set<TableMember>()
@@ -90,7 +95,7 @@ export class ProducerTable implements ClientTable {
 
   /** Evicts producers if the table is full. */
   makeRoom(): void {
-    while (this.bytes >= this.#evictionBytes) if (this.#evictRound() === 0) return
+    while (this.isEvicting && this.bytes >= this.#evictionBytes) if (this.#evictRound() === 0) return
   }
 
   get #evictionBytes(): number {

@@ -106,6 +106,7 @@ async function measureCompaction(shape: LogShape): Promise<CompactionResult> {
             segments: [base],
             endOffset: bases[index + 1] ?? endOffset,
             producerEnds: [],
+            evictedRanges: [],
             aborted: [],
             markerEpochs: new Map(),
             purgeLimit: Infinity,

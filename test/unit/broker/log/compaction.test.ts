@@ -6,6 +6,10 @@ import { expect } from 'chai'
 import { Flusher } from '../../../../broker/log/flusher.ts'
 import type { LogConfig } from '../../../../broker/log/log-config.ts'
 import type { PartitionLog } from '../../../../broker/log/partition-log.ts'
+import { ProducerState } from '../../../../broker/log/producer/producer-state.ts'
+import { ProducerTable } from '../../../../broker/log/producer/producer-table.ts'
+import { noop } from '../../../../src/lib/base/async.ts'
+import { valueOf } from '../../../../src/lib/base/error-code.ts'
 import { isControl, isTransactional } from '../../../../src/lib/records/batch.ts'
 import { buildBatch, buildControlBatch } from '../../../../src/lib/records/builder.ts'
 import { CODECS } from '../../../../src/lib/records/compression.ts'
@@ -178,6 +182,33 @@ describe('compaction', () => {
     await log.flusher.flushNow()
     expect(fixture.logger.lines).to.deep.equal([])
     expect(committedIn(await readAll(log)).map(({ offset }) => offset)).to.deep.equal([1, 2])
+  })
+
+  it('keeps the batches of evicted producers for a new replica', async () => {
+    const budget = { limitBytes: () => 1_000, hasRoom: () => false, countEvictions: noop, countRejection: noop }
+    const producerTable = new ProducerTable(budget)
+    producerTable.isEvicting = true
+    const fixture = await createLogFixture({ producerTable })
+    const log = await fixture.open({}, CONFIG)
+    const ids = Array.from({ length: 40 }, (_unset, id) => id)
+    const batchOf = (producerId: number) =>
+      buildBatch([{ key: utf8('key'), value: utf8('v'), headers: [], timestamp: 5_000 + producerId }], {
+        producerId,
+        producerEpoch: 0,
+        baseSequence: 0
+      })
+    for (const id of ids) log.append(batchOf(id), 0)
+    await log.flusher.flushNow()
+    log.setHighWatermark(log.logEndOffset)
+    expect(log.producers.active).to.have.length.below(10)
+    await compact(log, fixture)
+
+    const copied = await readAll(log)
+    expect(committedIn(copied)).to.have.length.below(20)
+    const replica = new ProducerState()
+    for (const at of batchesIn(copied)) replica.update(copied, at)
+    const offsetOfRetry = (id: number) => valueOf(replica.check(batchOf(id), 0, 0))?.baseOffset
+    expect(ids.map(offsetOfRetry)).to.deep.equal(ids)
   })
 
   it('loses no records on a crash or power loss between any two file operations @slow', async () => {

@@ -42,6 +42,7 @@ function reloaded(snapshot: Uint8Array, nowMs = 0): ProducerState {
 function brokerFor(capacity: number) {
   const limitBytes = () => capacity * PRODUCER_BYTES
   const table = new ProducerTable({ limitBytes, hasRoom: () => false, countEvictions: noop, countRejection: noop })
+  table.isEvicting = true
   let offset = 0
   const store = (state: ProducerState, batch: Uint8Array, seenMs: number) => {
     setBaseOffset(batch, 0, offset++)
@@ -61,6 +62,32 @@ function brokerFor(capacity: number) {
 }
 
 describe('the producer table', () => {
+  it('evicts no producer that release 0.5 would keep, while that release may read its snapshots', () => {
+    const { flood, table } = brokerFor(10)
+    table.isEvicting = false
+    const state = new ProducerState({ producerTable: table, maxProducers: 200 })
+    flood(state, 0, 201)
+    const earlier = reloaded(encodeProducers(decodeProducers(state.snapshot()).entries.filter((one) => !isNote(one))))
+    for (let id = 1; id <= 200; id++) expect(verdict(earlier, { id, timestamp: id }), `${id}`).to.equal('duplicate')
+    table.isEvicting = true
+    flood(state, 201, 202)
+    expect(table.entries).to.be.at.most(10)
+  })
+
+  it('suspects a retry with a new timestamp only for a while, and only of a client that may send one', () => {
+    const { flood, partition } = brokerFor(10)
+    const state = partition()
+    flood(state, 0, 100)
+    const isAccepted = (what: Omit<Sent, 'id'>, isRebuilt = true) =>
+      state.check(sent({ id: 50, ...what }), 0, 0, { isRebuilt }).ok
+    expect(isAccepted({ timestamp: 60_000 }), 'a retry').to.equal(false)
+    expect(isAccepted({ timestamp: 60_000, sequence: 1 }), 'the next batch').to.equal(true)
+    expect(isAccepted({ timestamp: 60_000, epoch: 1 }), 'a new epoch').to.equal(true)
+    expect(isAccepted({ timestamp: 60_000, isTransactional: true }), 'a new transaction').to.equal(true)
+    expect(isAccepted({ timestamp: 60_000 }, false), 'another client').to.equal(true)
+    expect(isAccepted({ timestamp: 121_000 }), 'much later').to.equal(true)
+  })
+
   it('bounds all partitions together, and evicts the longest idle producers', () => {
     const { partition, table, write } = brokerFor(100)
     const [steady, ...flooded] = [partition('steady'), partition('flooded'), partition('flooded')]
