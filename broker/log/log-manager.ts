@@ -162,6 +162,7 @@ export class LogManager {
         timers,
         bytesMax,
         files: this.#files,
+        logDirOf: (name) => opened.dirs.pathOf(name),
         space: opened.space,
         quarantine: this.#quarantine,
         isMirrored: () => opened.checkpoints.usesStateFile,
@@ -176,7 +177,6 @@ export class LogManager {
     this.#loader = new LogLoader(opened, this.#checkpointer)
     this.retained = new RetainedLogs({
       ...opened,
-      dir: options.dir,
       disk: options.disk,
       timers,
       logger,
@@ -429,7 +429,7 @@ export class LogManager {
     await failed?.log.abandon()
     await this.retained.prepareOpen(request)
     await this.#journal.restore(name)
-    const dir = `${this.#options.dir}/${name}`
+    const dir = this.#dirs.pathOf(name)
     const deps: PartitionLogDependencies = {
       topic,
       partition,
@@ -566,7 +566,9 @@ export class LogManager {
     const settled = result.then(noop, noop)
     this.#pendingOperations.set(name, settled)
     void settled.then(() => {
-      if (this.#pendingOperations.get(name) === settled) this.#pendingOperations.delete(name)
+      if (this.#pendingOperations.get(name) !== settled) return
+      this.#pendingOperations.delete(name)
+      if (!this.#hosted.has(name)) this.#dirs.releaseIfRemoved(name)
     })
     return result
   }

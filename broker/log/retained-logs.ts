@@ -38,7 +38,6 @@ export interface RetainedTopic {
 }
 
 export interface RetainedLogsDependencies extends RetainedDirsDependencies, Pick<DataDirectory, 'names' | 'space'> {
-  readonly dir: string
   readonly disk: Disk
   readonly timers: Timers
   readonly logger: Logger
@@ -105,12 +104,12 @@ export class RetainedLogs {
 
   /** Reads the markers that an open log has missed while it was deleted. Rejects with DiskError. */
   missedMarkersOf(replica: ReplicaId): Promise<readonly StoredMarker[]> {
-    return readMissedMarkers(this.#deps, `${this.#deps.dir}/${nameOf(replica)}`)
+    return readMissedMarkers(this.#deps, this.#deps.dirs.pathOf(nameOf(replica)))
   }
 
   /** Adds another replica's markers to those of an open log. Rejects with DiskError. */
   addMissedMarkers(replica: ReplicaId, markers: readonly StoredMarker[]): Promise<void> {
-    return addMissedMarkers(this.#deps, `${this.#deps.dir}/${nameOf(replica)}`, markers)
+    return addMissedMarkers(this.#deps, this.#deps.dirs.pathOf(nameOf(replica)), markers)
   }
 
   #markUnmoved(replica: ReplicaId): void {
@@ -214,13 +213,13 @@ export class RetainedLogs {
 
   /** Visits the `-retained` directories of a topic. Resolves with false if it missed one, or `kept` is outdated. */
   async #forEachDir(kept: RetainedTopic, act: (dir: string, partition: number) => Promise<void>): Promise<boolean> {
-    const { dir, dirs } = this.#deps
+    const { dirs } = this.#deps
     const replicas = replicasOf(kept)
     if (replicas.some((replica) => this.#unmoved.has(nameOf(replica)))) return false
     const isDone = await this.#forEach(replicas, LOG_CONCURRENCY, (replica) =>
       this.#deps.serialize(nameOf(replica), async () => {
         const name = retainedDirName(replica)
-        if (await dirs.exists(name)) await act(`${dir}/${name}`, replica.partition)
+        if (await dirs.exists(name)) await act(dirs.pathOf(name), replica.partition)
       })
     )
     return isDone && this.#topics.get(kept.topicId) === kept

@@ -73,6 +73,14 @@ export interface Random {
  * ENOSPC. A failed write, sync or truncate leaves the file in an unknown state and must never be retried on the same
  * handle.
  */
+/** The ways in which a file system restricts names. */
+export interface NamingRules {
+  /** True if names that differ only in case refer to the same file. */
+  readonly ignoresCase: boolean
+  /** True if names such as `aux` and `con.txt` refer to devices, as on Windows. */
+  readonly reservesDeviceNames: boolean
+}
+
 export interface Disk {
   /** True if `openNow` and `readNow` may have to wait for a device. */
   readonly mayBlock?: boolean | undefined
@@ -96,6 +104,8 @@ export interface Disk {
   /** Returns the names in `dir`, sorted by code unit, excluding `.` and `..`. */
   list(dir: string, hints?: ListHints): Promise<readonly string[]>
   exists(path: string): Promise<boolean>
+  /** Returns the rules of the directory that contains `path`, an existing file whose name has a lowercase letter. */
+  namingRules(path: string): Promise<NamingRules>
   /**
    * Returns an identifier of the file or directory at `path`, or undefined if the path does not exist. The identifier
    * does not depend on the content. If the file is replaced, the new file has a different identifier, at least while

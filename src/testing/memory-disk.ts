@@ -1,7 +1,7 @@
 // An in-memory implementation of the Disk port. `losePower` discards all bytes and directory entries that were not
 // synced. Tests can inject errors and limit the capacity.
 
-import { DiskError, type Disk, type DiskFile, type DiskLock, type DiskSpace } from '../lib/ports.ts'
+import { DiskError, type Disk, type DiskFile, type DiskLock, type DiskSpace, type NamingRules } from '../lib/ports.ts'
 import { MemoryFile } from './memory-file.ts'
 import { promised } from './promised.ts'
 
@@ -43,7 +43,7 @@ export interface FileView {
   readonly durable: boolean
 }
 
-export interface MemoryDiskOptions {
+export interface MemoryDiskOptions extends Partial<NamingRules> {
   /** Schedules the completion of a sync. Callbacks must run in the order they were scheduled. Default: setImmediate. */
   readonly defer?: (done: () => void) => void
 }
@@ -52,6 +52,7 @@ export class MemoryDisk implements Disk {
   readonly #root = new MemoryDirectory()
   readonly #locks = new Set<string>()
   readonly #defer: (done: () => void) => void
+  readonly #naming: NamingRules
   #faults: InjectedDiskError[] = []
   #capacity = Number.POSITIVE_INFINITY
   #openFilesMax = Number.POSITIVE_INFINITY
@@ -61,6 +62,10 @@ export class MemoryDisk implements Disk {
   #generation = 0
 
   constructor(options: MemoryDiskOptions = {}) {
+    this.#naming = {
+      ignoresCase: options.ignoresCase === true,
+      reservesDeviceNames: options.reservesDeviceNames === true
+    }
     this.#defer =
       options.defer ??
       ((done) => {
@@ -103,6 +108,10 @@ export class MemoryDisk implements Disk {
       this.#throwIfInjected('exists', path)
       return this.#find(path) !== undefined
     })
+  }
+
+  namingRules(): Promise<NamingRules> {
+    return Promise.resolve(this.#naming)
   }
 
   identityOf(path: string): Promise<string | undefined> {
@@ -189,7 +198,7 @@ export class MemoryDisk implements Disk {
   lock(path: string): Promise<DiskLock> {
     return promised(() => {
       this.#throwIfInjected('lock', path)
-      const key = splitPath(path).join('/')
+      const key = this.#split(path).join('/')
       const { parent, name } = this.#locate(path)
       if (this.#locks.has(key)) throw diskError('EBUSY', path, 'acquire a lock that is already held')
       if (!parent.live.has(name)) parent.live.set(name, new MemoryFile())
@@ -259,7 +268,7 @@ export class MemoryDisk implements Disk {
     const file = new MemoryFile()
     file.write(bytes, 0)
     file.markDurable(file.mark())
-    const names = splitPath(path)
+    const names = this.#split(path)
     const name = names.pop() ?? ''
     let directory = this.#root
     for (const step of names) {
@@ -356,9 +365,22 @@ export class MemoryDisk implements Disk {
     throw diskError(injected!.code, path, `${op} (injected error)`)
   }
 
+  /** Returns the components of a path, spelled like the existing entries that they refer to. */
+  #split(path: string): string[] {
+    const names = splitPath(path)
+    if (!this.#naming.ignoresCase) return names
+    let directory: MemoryDiskEntry | undefined = this.#root
+    return names.map((name) => {
+      const live = directory instanceof MemoryDirectory ? directory.live : undefined
+      const spelled = [...(live?.keys() ?? [])].find((one) => one.toLowerCase() === name.toLowerCase()) ?? name
+      directory = live?.get(spelled)
+      return spelled
+    })
+  }
+
   #find(path: string): MemoryDiskEntry | undefined {
     let entry: MemoryDiskEntry | undefined = this.#root
-    for (const name of splitPath(path)) entry = entry instanceof MemoryDirectory ? entry.live.get(name) : undefined
+    for (const name of this.#split(path)) entry = entry instanceof MemoryDirectory ? entry.live.get(name) : undefined
     return entry
   }
 
@@ -370,7 +392,7 @@ export class MemoryDisk implements Disk {
 
   /** Returns the parent directory of `path` and the last path component. The path itself need not exist. */
   #locate(path: string): { readonly parent: MemoryDirectory; readonly name: string } {
-    const names = splitPath(path)
+    const names = this.#split(path)
     const name = names.pop()
     if (name === undefined) throw diskError('EINVAL', path, 'use the root as a file')
     return { parent: this.#directory(names.join('/'), 'look up'), name }
@@ -378,7 +400,7 @@ export class MemoryDisk implements Disk {
 
   #makeDirs(path: string): void {
     let directory = this.#root
-    for (const name of splitPath(path)) {
+    for (const name of this.#split(path)) {
       const entry = directory.live.get(name) ?? new MemoryDirectory()
       if (!(entry instanceof MemoryDirectory)) throw diskError('ENOTDIR', path, 'create directory')
       directory.live.set(name, entry)

@@ -167,6 +167,7 @@ function guardedDisk(disk: Disk, faults: FaultState): Disk {
     mayBlock: disk.mayBlock,
     list: (dir) => guard(disk.list(dir)),
     exists: (path) => guard(disk.exists(path)),
+    namingRules: (path) => guard(disk.namingRules(path)),
     identityOf: (path) => guard(disk.identityOf(path)),
     ...(disk.modifiedMs === undefined
       ? {}

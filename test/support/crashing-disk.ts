@@ -50,6 +50,9 @@ export class CrashingDisk implements Disk {
   exists(path: string): Promise<boolean> {
     return this.#read(() => this.#disk.exists(path))
   }
+  namingRules(path: string): ReturnType<Disk['namingRules']> {
+    return this.#read(() => this.#disk.namingRules(path))
+  }
   identityOf(path: string): Promise<string | undefined> {
     return this.#read(() => this.#disk.identityOf(path))
   }

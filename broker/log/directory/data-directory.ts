@@ -1,7 +1,7 @@
 // Opens a broker's data directory: locks it, verifies its identity, and decides which of the stored state to believe.
 
 import { DiskError, type Random } from '../../../src/lib/ports.ts'
-import { REPLICA_STATE_FILES } from '../../../src/lib/storage/file-names.ts'
+import { partitionNameOf, REPLICA_STATE_FILES } from '../../../src/lib/storage/file-names.ts'
 import { rejectKafkaDirectory } from '../../../src/lib/storage/kafka-directory.ts'
 import type { LogSummary } from '../../../src/lib/storage/log-summaries.ts'
 import {
@@ -13,6 +13,7 @@ import {
 } from '../../../src/lib/storage/replica-state.ts'
 import { uncertain } from '../log-integrity.ts'
 import { Checkpoints } from './checkpoints.ts'
+import { DirPaths } from './dir-paths.ts'
 import { FreeSpace, type FreeSpaceDependencies } from './free-space.ts'
 import { claimDirectory, discardCorruptIdentity, lockDirectory, readCleanShutdown } from './identity.ts'
 import { readCopies } from './mirrored-file.ts'
@@ -38,7 +39,7 @@ export interface DataDirectory {
   readonly directoryEpoch: number | undefined
   /** See `ReplicaState.verifiedLogs`. A log is removed when it is opened. */
   readonly verifiedLogs: Set<string>
-  /** The listing of the directory at startup. */
+  /** The listing of the directory at startup, without escapes. */
   readonly names: ReadonlySet<string>
   readonly stored: StoredTopics
   /** The content of `quorum-voters` according to the replica state, if there is one. */
@@ -79,7 +80,9 @@ export async function openDataDirectory(options: DataDirectoryOptions): Promise<
     const markedEpoch = await readCleanShutdown(disk, dir)
     const previousBrokerEpoch = !usesStateFile || markedEpoch === state?.cleanEpoch ? markedEpoch : -1
     if (previousBrokerEpoch < 0 && (state?.directoryEpoch ?? 0) > 0) await syncDirectoryEpoch(options)
-    const names = new Set(await disk.list(dir))
+    const entries = await disk.list(dir)
+    const paths = await DirPaths.load(options, entries, state?.records ?? new Map())
+    const names = new Set(entries.map(partitionNameOf))
     const summaries = await readSummaries(options, previousBrokerEpoch, names)
     const records =
       state?.records ?? (usesStateFile ? replaceLostRecords(options, names) : await readOffsetFiles(disk, dir, logger))
@@ -99,10 +102,10 @@ export async function openDataDirectory(options: DataDirectoryOptions): Promise<
       // Without a checksum, an id that the controller does not know is no evidence of another cluster.
       stored: isStateCorrupt
         ? { hasReplicas: false, topicIds: [] }
-        : await readStoredTopics(disk, dir, names, summaries),
+        : await readStoredTopics(disk, paths, names, summaries),
       voters: state?.voters,
       checkpoints,
-      dirs: new PartitionDirs(options, names),
+      dirs: new PartitionDirs(options, names, paths),
       space,
       summaries
     }

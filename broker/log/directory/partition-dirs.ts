@@ -8,6 +8,7 @@ import {
   LOG_SUMMARIES_FILE,
   parseOffsetFileName,
   parsePartitionDir,
+  partitionNameOf,
   suffixedDirName
 } from '../../../src/lib/storage/file-names.ts'
 import {
@@ -18,6 +19,7 @@ import {
 import { createSmallFile, writeSmallFile } from '../../../src/lib/storage/small-file.ts'
 import { readTextOrEmpty } from '../../../src/lib/storage/unreadable-file.ts'
 import { STALE } from '../segment/pooled-file.ts'
+import type { DirPaths } from './dir-paths.ts'
 import { DirectorySync } from './directory-sync.ts'
 import { StrayDirs } from './stray-dirs.ts'
 
@@ -39,9 +41,15 @@ export interface PartitionDirsDependencies {
  */
 export type ClaimResult = 'new' | 'owned' | 'adopted'
 
+interface AsideReason {
+  readonly reason: string
+  readonly owner?: string
+}
+
 export class PartitionDirs {
   readonly strays: StrayDirs
   readonly #deps: PartitionDirsDependencies
+  readonly #paths: DirPaths
   readonly #sync: DirectorySync
   /**
    * The names of the directories that existed at startup or were passed to `claim` later. No other partition directory
@@ -53,7 +61,8 @@ export class PartitionDirs {
   #beginning: Promise<void> | undefined
   #hasBegunChanges = false
 
-  constructor(deps: PartitionDirsDependencies, names: ReadonlySet<string>) {
+  constructor(deps: PartitionDirsDependencies, names: ReadonlySet<string>, paths: DirPaths) {
+    this.#paths = paths
     this.#known = new Set(names)
     this.strays = new StrayDirs(deps.disk, deps.dir, names)
     this.#deps = deps
@@ -66,6 +75,16 @@ export class PartitionDirs {
 
   mayExist(name: string): boolean {
     return this.#known.has(name)
+  }
+
+  /** See `DirPaths.pathOf`. */
+  pathOf(name: string): string {
+    return this.#paths.pathOf(name)
+  }
+
+  /** Frees the path of a partition that has no directory. No log or pending operation may have that path. */
+  releaseIfRemoved(name: string): void {
+    if (!this.#known.has(name)) this.#paths.release(name)
   }
 
   /**
@@ -90,7 +109,10 @@ export class PartitionDirs {
     const { disk, dir } = this.#deps
     for (const name of this.#known) {
       if (name === CLEAN_SHUTDOWN_FILE || name === LOG_SUMMARIES_FILE) await disk.remove(`${dir}/${name}`)
-      else if (parsePartitionDir(name)?.suffix === 'delete') await this.#finishDeletion(`${dir}/${name}`)
+      else if (parsePartitionDir(name)?.suffix === 'delete') await this.#finishDeletion(name)
+    }
+    for (const entry of this.#paths.duplicates) {
+      await this.#moveAside(partitionNameOf(entry), `${dir}/${entry}`, { reason: 'the partition has two directories' })
     }
     // This fsync also makes durable any directories that the previous process created just before it was killed.
     await disk.syncDir(dir)
@@ -100,9 +122,11 @@ export class PartitionDirs {
    * Deletes the directory of a deleted partition. A failure is only logged, because it merely wastes space and should
    * not keep other partitions offline. The deletion is retried at the next startup.
    */
-  async #finishDeletion(path: string): Promise<void> {
+  async #finishDeletion(name: string): Promise<void> {
+    const path = this.pathOf(name)
     try {
       await this.#deps.disk.remove(path)
+      this.#paths.release(name)
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
       this.#deps.logger.error('failed to remove the directory of a deleted partition', { code: error.code, path })
@@ -120,7 +144,7 @@ export class PartitionDirs {
     forgetOffsets: (owner?: string) => Promise<void>
   ): Promise<ClaimResult> {
     const { disk, logger } = this.#deps
-    const dir = `${this.#deps.dir}/${name}`
+    const dir = this.pathOf(name)
     const path = `${dir}/${PARTITION_METADATA_FILE}`
     const isKnown = this.#known.has(name)
     if (!isKnown) await this.setAside(name, { reason: 'the directory appeared while the broker was running' })
@@ -160,32 +184,30 @@ export class PartitionDirs {
 
   /** Writes the topic id into the directory `name`, and makes the name of the directory durable. */
   async #writeOwner(name: string, topicId: string, write: typeof createSmallFile): Promise<void> {
-    const { dir, disk } = this.#deps
     this.#unsynced.add(name)
-    await write(disk, `${dir}/${name}/${PARTITION_METADATA_FILE}`, encodePartitionMetadata(topicId))
+    await write(this.#deps.disk, `${this.pathOf(name)}/${PARTITION_METADATA_FILE}`, encodePartitionMetadata(topicId))
     await this.#sync.sync()
     this.#unsynced.delete(name)
   }
 
   exists(name: string): Promise<boolean> {
-    return this.#deps.disk.exists(`${this.#deps.dir}/${name}`)
+    return this.#deps.disk.exists(this.pathOf(name))
   }
 
   /** Unlike `claim`, this requires evidence of the owner. `storedOwner` is the topic id in the replica state. */
   async isOwnedBy(name: string, topicId: string, storedOwner: string | undefined): Promise<boolean> {
-    const { dir, disk } = this.#deps
+    const { disk } = this.#deps
     if (!this.#known.has(name) || (storedOwner ?? topicId) !== topicId || !(await this.exists(name))) return false
     const found = decodePartitionMetadata(
-      (await readTextOrEmpty(disk, `${dir}/${name}/${PARTITION_METADATA_FILE}`)) ?? ''
+      (await readTextOrEmpty(disk, `${this.pathOf(name)}/${PARTITION_METADATA_FILE}`)) ?? ''
     )
     return (storedOwner ?? found) !== undefined && findOtherOwner(topicId, storedOwner, found) === undefined
   }
 
   /** The new name is durable only after `sync`. */
   async rename(from: string, to: string): Promise<void> {
-    const { dir, disk } = this.#deps
     this.#known.add(to)
-    await disk.rename(`${dir}/${from}`, `${dir}/${to}`)
+    await this.#deps.disk.rename(this.pathOf(from), this.pathOf(to))
     this.#known.delete(from)
   }
 
@@ -194,7 +216,7 @@ export class PartitionDirs {
   }
 
   listAll(): Promise<readonly string[]> {
-    return this.#deps.disk.list(this.#deps.dir)
+    return this.#deps.disk.list(this.#deps.dir).then((entries) => entries.map(partitionNameOf))
   }
 
   /** Returns the names of the partition directories that have no suffix. */
@@ -206,16 +228,22 @@ export class PartitionDirs {
    * Renames the directory, if it exists, to a `-stray` name so that an operator can inspect it. The rename is durable
    * when the promise resolves.
    */
-  async setAside(name: string, why: { readonly reason: string; readonly owner?: string }): Promise<void> {
-    const { disk, dir, logger, random } = this.#deps
-    if (!(await disk.exists(`${dir}/${name}`))) return
+  async setAside(name: string, why: AsideReason): Promise<void> {
+    if (!(await this.#moveAside(name, this.pathOf(name), why))) return
+    this.#known.delete(name)
+    await this.#sync.sync()
+  }
+
+  /** Resolves with false if `path` does not exist. */
+  async #moveAside(name: string, path: string, why: AsideReason): Promise<boolean> {
+    const { disk, logger, random } = this.#deps
+    if (!(await disk.exists(path))) return false
     const { topic, partition } = parsePartitionDir(name)!
     const aside = suffixedDirName(topic, partition, random.id(), 'stray')
     logger.warn('renaming stray partition directory', { name, aside, ...why })
-    await disk.rename(`${dir}/${name}`, `${dir}/${aside}`)
+    await disk.rename(path, this.pathOf(aside))
     this.strays.add(aside)
-    this.#known.delete(name)
-    await this.#sync.sync()
+    return true
   }
 
   /**
@@ -223,13 +251,14 @@ export class PartitionDirs {
    * case it is removed at the next startup.
    */
   async remove(name: string, topicId: string): Promise<void> {
-    const { disk, dir } = this.#deps
-    const { topic, partition } = parsePartitionDir(name)!
-    const deletedDir = `${dir}/${suffixedDirName(topic, partition, topicId, 'delete')}`
-    if (await disk.exists(`${dir}/${name}`)) await disk.rename(`${dir}/${name}`, deletedDir)
+    const { disk } = this.#deps
+    const { topic, partition, suffix } = parsePartitionDir(name)!
+    const deleted = suffixedDirName(topic, partition, topicId, 'delete')
+    if (await disk.exists(this.pathOf(name))) await disk.rename(this.pathOf(name), this.pathOf(deleted))
+    if (suffix !== undefined) this.#paths.release(name)
     this.#known.delete(name)
     await this.#sync.sync()
-    await this.#finishDeletion(deletedDir)
+    await this.#finishDeletion(deleted)
   }
 }
 

@@ -6,6 +6,7 @@ import { parsePartitionDir } from '../../../src/lib/storage/file-names.ts'
 import type { LogSummary } from '../../../src/lib/storage/log-summaries.ts'
 import { decodePartitionMetadata, PARTITION_METADATA_FILE } from '../../../src/lib/storage/properties.ts'
 import { readSmallFile } from '../../../src/lib/storage/small-file.ts'
+import type { DirPaths } from './dir-paths.ts'
 
 export interface StoredTopics {
   /** True if the data directory contains any partition directory, even if no topic id could be read. */
@@ -15,12 +16,12 @@ export interface StoredTopics {
 }
 
 /**
- * Reads the stored topic ids without modifying `dir`. The `names` parameter is the directory listing of `dir`, and
- * `summaries` is keyed by the same names.
+ * Reads the stored topic ids without modifying the data directory. The `names` parameter is its listing, and `summaries`
+ * is keyed by the same names.
  */
 export async function readStoredTopics(
   disk: Disk,
-  dir: string,
+  paths: DirPaths,
   names: Iterable<string>,
   summaries: ReadonlyMap<string, LogSummary>
 ): Promise<StoredTopics> {
@@ -36,7 +37,7 @@ export async function readStoredTopics(
     .slice(0, REGISTRATION_TOPIC_IDS_MAX)
   const topicIds: string[] = []
   for (const [, name] of sample) {
-    const topicId = summaries.get(name)?.topicId ?? (await readTopicId(disk, `${dir}/${name}`))
+    const topicId = summaries.get(name)?.topicId ?? (await readTopicId(disk, paths.pathOf(name)))
     if (topicId !== undefined) topicIds.push(topicId)
   }
   return { hasReplicas: dirByTopic.size > 0, topicIds }

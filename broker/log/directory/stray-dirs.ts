@@ -1,7 +1,7 @@
 // Tracks the `-stray` directories of a data directory for health reports. An operator can delete them at any time.
 
 import { DiskError, type Disk, type Timers } from '../../../src/lib/ports.ts'
-import { parsePartitionDir } from '../../../src/lib/storage/file-names.ts'
+import { parsePartitionDir, partitionNameOf } from '../../../src/lib/storage/file-names.ts'
 
 /** A health check must get its response even if the disk hangs. */
 const LISTING_WAIT_MS = 250
@@ -39,7 +39,7 @@ export class StrayDirs {
     const known = [...this.#names]
     this.#isListing = true
     try {
-      const found = new Set(await this.#disk.list(this.#dir))
+      const found = new Set((await this.#disk.list(this.#dir)).map(partitionNameOf))
       for (const name of known) if (!found.has(name)) this.#names.delete(name)
     } catch (error) {
       if (!(error instanceof DiskError)) throw error

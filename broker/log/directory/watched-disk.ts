@@ -21,6 +21,7 @@ export function watchedDisk(disk: Disk, watch: WatchCall, isServing: () => boole
     openNow: (path) => new WatchedFile(disk.openNow(path), path, watch),
     list: (dir, hints) => watch('list', dir, disk.list(dir, hints)),
     exists: (path) => watch('stat', path, disk.exists(path)),
+    namingRules: (path) => watch('stat', path, disk.namingRules(path)),
     identityOf: (path) => watch('stat', path, disk.identityOf(path)),
     makeDir: (dir) => watch('mkdir', dir, disk.makeDir(dir)),
     rename: (from, to) => watch('rename', from, disk.rename(from, to)),

@@ -18,6 +18,7 @@ export interface ReplayDependencies {
   readonly disk: Disk
   readonly files: FilePool
   readonly timers: Timers
+  logDirOf(name: string): string
 }
 
 export interface ReplayScope {
@@ -124,7 +125,7 @@ class LogReplay {
     try {
       if (!this.#segments.has(baseOffset)) {
         // A missing file was deleted by retention or with its partition. If it was lost, log recovery reports that.
-        const path = `${this.#deps.dir}/${name}/${offsetFileName(baseOffset, LOG_SUFFIX)}`
+        const path = `${this.#deps.logDirOf(name)}/${offsetFileName(baseOffset, LOG_SUFFIX)}`
         this.#segments.set(
           baseOffset,
           unlessMissing(() => this.#deps.files.open(path))

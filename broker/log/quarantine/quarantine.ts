@@ -82,7 +82,7 @@ export class Quarantine {
   readonly #syncs: readonly DirectorySync[]
   /** The entries by name, as of the last scan. */
   #entries = new Map<string, Entry>()
-  /** The names of the entries that are being written. */
+  /** The names of the entries that are being written, in lower case because the disk may ignore case. */
   readonly #writing = new Set<string>()
   /** Serializes scans and deletions. */
   readonly #pruning = new SerialQueue()
@@ -130,7 +130,7 @@ export class Quarantine {
       logger.error('no disk space to quarantine log data', { ...manifest, path })
       this.#countDiscarded(kind, sourceBytes)
     } finally {
-      this.#writing.delete(name)
+      this.#writing.delete(name.toLowerCase())
     }
   }
 
@@ -142,8 +142,8 @@ export class Quarantine {
   async #reserveName(source: string, kind: QuarantineKind): Promise<string> {
     for (let createdMs = this.#deps.clock.wallMs(); ; createdMs++) {
       const name = entryName({ source, createdMs, kind })
-      if ((await this.#deps.disk.exists(`${this.#dir}/${name}`)) || this.#writing.has(name)) continue
-      this.#writing.add(name)
+      if ((await this.#deps.disk.exists(`${this.#dir}/${name}`)) || this.#writing.has(name.toLowerCase())) continue
+      this.#writing.add(name.toLowerCase())
       return name
     }
   }
@@ -220,7 +220,7 @@ export class Quarantine {
     } catch (error) {
       if (!(error instanceof DiskError && isOutOfSpace(error))) throw error
     } finally {
-      this.#writing.delete(dated)
+      this.#writing.delete(dated.toLowerCase())
       // The next scan loads it again.
       this.#entries.delete(name)
     }
@@ -240,7 +240,7 @@ export class Quarantine {
     const { disk } = this.#deps
     const entries = new Map<string, Entry>()
     for (const name of (await disk.exists(this.#dir)) ? await disk.list(this.#dir) : []) {
-      if (this.#writing.has(name)) continue
+      if (this.#writing.has(name.toLowerCase())) continue
       const entry = this.#entries.get(name) ?? (await this.#load(name))
       if (entry !== undefined) entries.set(name, entry)
     }

@@ -7,7 +7,7 @@ import type { BrokerInventory, StoredReplica } from '../../../controller/quorum/
 import { weirError } from '../../lib/base/error-code.ts'
 import { topicNameFault } from '../../lib/metadata/topic-name.ts'
 import { partitionLeaderEpoch } from '../../lib/records/batch.ts'
-import { LOG_SUFFIX, parseOffsetFileName, parsePartitionDir } from '../../lib/storage/file-names.ts'
+import { LOG_SUFFIX, parseOffsetFileName, parsePartitionDir, partitionNameOf } from '../../lib/storage/file-names.ts'
 import { decodeLayout } from '../../lib/storage/log-layout.ts'
 import { isProcessDir } from '../../lib/storage/process-dirs.ts'
 import {
@@ -40,7 +40,7 @@ export function takeInventory(
     const found = parsePartitionDir(name)
     const isDeleted = found?.suffix === 'retained'
     if (found === undefined || (found.suffix !== undefined && !isDeleted)) continue
-    const { firstLocalEpoch, layout, topicId: storedId = '' } = records.get(name) ?? {}
+    const { firstLocalEpoch, layout, topicId: storedId = '' } = records.get(partitionNameOf(name)) ?? {}
     const topicId =
       storedId !== '' ? storedId : decodePartitionMetadata(textOf(join(dir, name, PARTITION_METADATA_FILE)))
     if (topicId === undefined) warn(`skipping ${name}, because its ${PARTITION_METADATA_FILE} is missing or corrupt`)

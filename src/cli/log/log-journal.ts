@@ -14,7 +14,7 @@ import {
 } from '../../lib/storage/journal-format.ts'
 import { scanFrames, type FrameHandler } from '../../lib/storage/journal-scan.ts'
 import type { SegmentPatch } from './log-files.ts'
-import { readCopies } from './log-stored-state.ts'
+import { partitionDirFinder, readCopies } from './log-stored-state.ts'
 
 export interface JournalView {
   readonly exists: boolean
@@ -47,6 +47,7 @@ async function readOnce(dataDir: string): Promise<JournalView> {
   if (state === undefined) {
     return problems[0] === undefined ? NO_JOURNAL : { ...NO_JOURNAL, exists: true, problem: lossText(problems[0]) }
   }
+  const dirOf = partitionDirFinder(dataDir)
   const patches = new Map<string, SegmentPatch[]>()
   let nextSequence = state.firstSequence
   let problem: string | undefined
@@ -54,7 +55,7 @@ async function readOnce(dataDir: string): Promise<JournalView> {
     if (sequence !== nextSequence) problem ??= lossText(`frame ${nextSequence} is invalid`)
     nextSequence = sequence + 1
     for (const { baseOffset, bytes, name, position } of entries) {
-      const path = resolve(dataDir, name, offsetFileName(baseOffset, LOG_SUFFIX))
+      const path = resolve(dirOf(name), offsetFileName(baseOffset, LOG_SUFFIX))
       if (sequence < (state.fences.get(name) ?? 0) || !lacks(path, { bytes, position })) continue
       if (!patches.has(path)) patches.set(path, [])
       patches.get(path)!.push({ position, bytes: Uint8Array.from(bytes) })

@@ -9,7 +9,8 @@ import {
   LOG_SUFFIX,
   offsetFileName,
   offsetsOfFiles,
-  parseEpochJournalName
+  parseEpochJournalName,
+  partitionNameOf
 } from '../../lib/storage/file-names.ts'
 import { leftoverSegments, pendingReplacements } from '../../lib/storage/leftover-files.ts'
 import { decodeEpochEntries, decodeSegmentList, validEpochEntries } from '../../lib/storage/log-layout.ts'
@@ -24,7 +25,11 @@ export function findLeftovers(
   state: StoredState,
   journal: JournalView
 ): readonly string[] {
-  const { layout, logStartOffset = 0, recoveryPoint = 0 } = state.records.get(basename(resolve(dir))) ?? {}
+  const {
+    layout,
+    logStartOffset = 0,
+    recoveryPoint = 0
+  } = state.records.get(partitionNameOf(basename(resolve(dir)))) ?? {}
   const segments = decodeSegmentList(layout)
   if (segments === undefined) return []
   const listing = {
@@ -82,7 +87,9 @@ function journaledEpochs(dir: string) {
     if (number === undefined) return []
     return Array.from(decodeEpochEntries(readFileSync(join(dirname(dir), file))), (entry) => ({ number, ...entry }))
   })
-  return validEpochEntries(entries.sort((a, b) => a.number - b.number)).filter(({ name }) => name === basename(dir))
+  return validEpochEntries(entries.sort((a, b) => a.number - b.number)).filter(
+    ({ name }) => name === partitionNameOf(basename(dir))
+  )
 }
 
 /** Returns the end and the last leader epoch of the valid batches. A regular segment has no corruption and no gap. */

@@ -1,13 +1,15 @@
 // Reads what a broker has recorded about its logs: the replica state, or below feature level 3, the offset checkpoints.
 
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 
+import { numberedName } from '../../lib/storage/escaped-names.ts'
 import {
   CLEAN_SHUTDOWN_FILE,
   CLEANED_OFFSETS_FILE,
   LOG_STARTS_FILE,
   partitionDirName,
+  partitionNameOf,
   RECOVERY_POINTS_FILE,
   REPLICA_STATE_FILES
 } from '../../lib/storage/file-names.ts'
@@ -49,6 +51,18 @@ export function readStoredState(dataDir: string): StoredState {
     Array.from(state.records, ([name, one]) => [name, { ...one, logStartOffset: localStartOf(one) }])
   )
   return { ...state, records, isClean, problems: [...problems, ...missing.map((name) => `${name} is missing`)] }
+}
+
+/** Returns a function that finds the directory of a partition name. A missing directory gets a path that is unused. */
+export function partitionDirFinder(dataDir: string): (name: string) => string {
+  const listing = readdirSync(dataDir)
+  const entries = new Map(listing.map((entry) => [partitionNameOf(entry), entry]))
+  const taken = new Set(listing.map((entry) => entry.toLowerCase()))
+  return (name) => {
+    let unused = name
+    for (let number = 1; taken.has(unused.toLowerCase()); number++) unused = numberedName(name, number)
+    return join(dataDir, entries.get(name) ?? unused)
+  }
 }
 
 /** Decodes the copies of a mirrored file that exist. `decode` returns an error message for an invalid copy. */

@@ -15,6 +15,7 @@ import {
   originalName,
   parseOffsetFileName,
   parsePartitionDir,
+  partitionNameOf,
   REPLICA_STATE_FILES,
   SNAPSHOT_SUFFIX,
   TXN_INDEX_SUFFIX,
@@ -39,7 +40,7 @@ import {
 } from './log-files.ts'
 import { NO_JOURNAL, patchNotice, type JournalView } from './log-journal.ts'
 import { findLeftovers } from './log-leftovers.ts'
-import { readStoredState, type StoredState } from './log-stored-state.ts'
+import { partitionDirFinder, readStoredState, type StoredState } from './log-stored-state.ts'
 
 export interface PartitionVerdict {
   readonly dir: string
@@ -67,9 +68,10 @@ export function partitionDirs(dir: string): readonly string[] {
     const entries = readdirSync(at, { withFileTypes: true })
     if (entries.some((entry) => entry.isFile() && isLog(entry.name))) found.push(at)
     if (entries.some(({ name }) => REPLICA_STATE_FILES.includes(name))) {
+      const dirOf = partitionDirFinder(at)
       for (const [name, { isBeingRemoved, logStartOffset = 0, recoveryPoint = 0 }] of readStoredState(at).records) {
         if (isBeingRemoved === true) continue
-        if (recoveryPoint > logStartOffset && parsePartitionDir(name)?.suffix === undefined) found.push(join(at, name))
+        if (recoveryPoint > logStartOffset && parsePartitionDir(name)?.suffix === undefined) found.push(dirOf(name))
       }
     }
     for (const entry of entries) {
@@ -131,7 +133,7 @@ class PartitionVerifier {
     const prefixes = new Set(leftovers.map((name) => name.split('.')[0]))
     this.#names = names.filter((name) => name.endsWith(SNAPSHOT_SUFFIX) || !prefixes.has(name.split('.')[0]))
     this.#clean = state.isClean
-    this.#stored = state.records.get(basename(dir)) ?? {}
+    this.#stored = state.records.get(partitionNameOf(basename(dir))) ?? {}
     const { cleanedOffset = -1, damage, layout, recoveryPoint } = this.#stored
     this.#isCompacted = cleanedOffset >= 0
     this.#recoveryPoint = recoveryPoint

@@ -1,6 +1,7 @@
 // Implements the Disk port with node:fs.
 
 import * as fs from 'node:fs'
+import { basename, dirname, join } from 'node:path'
 import { promisify } from 'node:util'
 
 import type { Disk } from '../ports.ts'
@@ -65,6 +66,11 @@ export function nodeDisk(): Disk {
     list: (dir, hints) =>
       attempt(dir, 'list', async () => (hints?.isCached === true ? fs.readdirSync(dir) : await readdir(dir)).sort()),
     exists: (path) => attempt(path, 'look up', () => exists(path)),
+    namingRules: (path) =>
+      attempt(path, 'look up', async () => ({
+        ignoresCase: await exists(join(dirname(path), basename(path).toUpperCase())),
+        reservesDeviceNames: process.platform === 'win32'
+      })),
     identityOf: (path) => attempt(path, 'look up', () => identityOf(path)),
     modifiedMs: (path) => attempt(path, 'look up', async () => Math.ceil((await fs.promises.stat(path)).mtimeMs)),
     setModifiedMs: (path, ms) => attempt(path, 'set the modification time', () => setModifiedMs(path, ms)),

@@ -1,5 +1,7 @@
 // Builds and parses the file and directory names of partition logs, following Kafka's naming conventions.
 
+import { unescapeName } from './escaped-names.ts'
+
 /** The two copies of the checksummed state of all replicas. They exist from feature level 3 on. */
 export const REPLICA_STATE_FILES: readonly string[] = ['replica-state.0', 'replica-state.1']
 /** The checkpoint files of a data directory. Each stores one offset per partition. */
@@ -241,13 +243,20 @@ const PARTITION_DIR = /^((?:__weir~)?[A-Za-z0-9._-]+)-(0|[1-9]\d{0,9})$/
 const SUFFIXED_DIR = /^(.+)\.[0-9a-f]{32}-(delete|stray|retained)$/
 
 /**
- * Parses the name of a partition directory. The topic name may contain dashes and dots. Returns undefined if `name` is
- * not a partition directory name.
+ * Parses the name of a partition directory, which may be escaped. The topic name may contain dashes and dots. Returns
+ * undefined if `entry` is not a partition directory name.
  */
-export function parsePartitionDir(name: string): PartitionDir | undefined {
+export function parsePartitionDir(entry: string): PartitionDir | undefined {
+  const name = unescapeName(entry)
   const suffixed = SUFFIXED_DIR.exec(name)
   const inUse = PARTITION_DIR.exec(suffixed?.[1] ?? name)
   const partition = Number(inUse?.[2])
   if (inUse?.[1] === undefined || partition > 0x7fffffff) return undefined
   return { topic: inUse[1], partition, suffix: suffixed === null ? undefined : (suffixed[2] as DirSuffix) }
+}
+
+/** Returns the name under which the stored state knows a partition directory. Any other entry is returned unchanged. */
+export function partitionNameOf(entry: string): string {
+  const name = unescapeName(entry)
+  return name === entry || parsePartitionDir(entry) === undefined ? entry : name
 }

@@ -2,6 +2,7 @@
 // broker manages an entry by file names alone, so a corrupt manifest does not shorten its lifetime.
 
 import { decodeCheckedJson, encodeCheckedJson } from './checked-json.ts'
+import { escapeDeviceName, unescapeName } from './escaped-names.ts'
 
 /** This is not a valid name for a partition directory, so earlier releases ignore it. */
 export const QUARANTINE_DIR = 'quarantine'
@@ -41,11 +42,11 @@ const SOURCE_LENGTH_MAX = 220
 
 /** Returns a name such as `orders-3.1767225600000.committed`. */
 export function entryName({ source, createdMs, kind }: EntryName): string {
-  return `${source.slice(-SOURCE_LENGTH_MAX)}.${createdMs}.${kind}`
+  return escapeDeviceName(`${source.slice(-SOURCE_LENGTH_MAX)}.${createdMs}.${kind}`)
 }
 
 export function parseEntryName(name: string): EntryName | undefined {
-  const match = /^(.+)\.(\d{1,15})\.([a-z]+)$/.exec(name)
+  const match = /^(.+)\.(\d{1,15})\.([a-z]+)$/.exec(unescapeName(name))
   const kind = QUARANTINE_KINDS.find((one) => one === match?.[3])
   return match === null || kind === undefined ? undefined : { source: match[1]!, createdMs: Number(match[2]), kind }
 }

@@ -125,6 +125,7 @@ export class SimDisk {
       },
       list: (dir) => this.#later(lifetime, 'list', dir, () => [...this.#directory(dir, 'list').names]),
       exists: (path) => this.#later(lifetime, 'exists', path, () => this.#find(path) !== undefined),
+      namingRules: () => Promise.resolve({ ignoresCase: false, reservesDeviceNames: false }),
       identityOf: (path) => this.#later(lifetime, 'identityOf', path, () => this.#identityOf(path)),
       makeDir: (dir) =>
         this.#later(lifetime, 'makeDir', dir, () => {

@@ -96,6 +96,7 @@ function crashingDisk(disk: Disk, effects: DiskOperations): Disk {
       ),
     list: (dir) => effects.later(() => disk.list(dir)),
     exists: (path) => effects.later(() => disk.exists(path)),
+    namingRules: (path) => disk.namingRules(path),
     identityOf: (path) => disk.identityOf(path),
     makeDir: (dir) => effects.later(() => disk.makeDir(dir)),
     rename: (from, to) => effects.later(() => disk.rename(from, to)),
