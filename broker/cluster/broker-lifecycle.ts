@@ -287,6 +287,7 @@ export class BrokerLifecycle {
     this.#isConnecting = true
     this.#controllerClockMs = undefined
     let hint: LeaderHint | undefined
+    let isInactive = false
     let worked = false
     return new Promise((resolve) => {
       stream.handle({
@@ -298,7 +299,8 @@ export class BrokerLifecycle {
           const code = message.status?.code ?? 0
           if (code === ErrorCode.STALE_BROKER_EPOCH) this.#brokerEpoch = -1
           if (code === ErrorCode.INCONSISTENT_CLUSTER_ID) this.#hooks.onRejected(message.status?.message ?? '')
-          if (code === ErrorCode.NOT_CONTROLLER && message.status?.leader?.address) hint = message.status.leader
+          isInactive = code === ErrorCode.NOT_CONTROLLER
+          if (isInactive && message.status?.leader?.address) hint = message.status.leader
           // The metadata may start replicas and coordinators, which read the time.
           if (code === 0) this.#hooks.clock.follow(message.time ?? undefined)
           worked = code === 0 && metadata.accept(message)
@@ -322,7 +324,10 @@ export class BrokerLifecycle {
           else this.#unresponsive.add(peer)
           const interrupted = worked && this.#unansweredHeartbeats <= UNANSWERED_HEARTBEATS_MAX
           if (error !== undefined && !responded && this.#state !== 'stopped') link.logUnreachable(peer, error)
-          if (this.#brokerEpoch >= 0 && !interrupted) link.switchController(peer, hint)
+          if (this.#brokerEpoch >= 0 && !interrupted) {
+            if (isInactive) link.redirect(peer, hint)
+            else link.switchController(peer)
+          }
           resolve(interrupted || hint !== undefined ? 'now' : 'later')
         }
       })

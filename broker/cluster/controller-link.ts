@@ -55,6 +55,8 @@ export class ControllerLink {
   #position = 0
   /** The controller that is believed to be active. It has an id if another controller has named it. */
   #hinted: { readonly address: string; readonly id?: number } | undefined
+  /** The addresses whose last response came from an inactive controller that knew no active one. */
+  readonly #doubted = new Set<string>()
   /** The addresses at which another cluster has responded. Undefined once this broker's own cluster has responded. */
   #foreign: Set<string> | undefined = new Set()
   /** The voters that the active controller has reported. Empty if the quorum's membership has never changed. */
@@ -97,10 +99,14 @@ export class ControllerLink {
     this.#deps.votersStore?.save(voters)
   }
 
+  #listed(): readonly NodeEndpoint[] {
+    const seeds = this.#failedAttempts < SEEDS_AFTER_ATTEMPTS ? [] : this.#deps.controllers()
+    return [...this.voters, ...this.#suggested, ...seeds]
+  }
+
   /** Returns the addresses to try, in order. */
   #candidates(): readonly string[] {
-    const seeds = this.#failedAttempts < SEEDS_AFTER_ATTEMPTS ? [] : this.#deps.controllers()
-    return [...new Set([...this.voters, ...this.#suggested, ...seeds].map(({ address }) => address))]
+    return [...new Set(this.#listed().map(({ address }) => address))]
   }
 
   /** Returns the connection to the controller that should be tried next. */
@@ -113,28 +119,33 @@ export class ControllerLink {
   }
 
   /**
-   * Only a hint determines the id. Any controller can redirect this broker, and a listed address may be that of a load
-   * balancer, or of a controller that has replaced the listed one.
+   * Any controller can redirect this broker, and a listed address may be that of a load balancer, or of a controller
+   * that has replaced the listed one. The listed id is therefore stated only after a response without a hint. Otherwise
+   * a connection to the wrong controller, such as a removed one, would hide the active one for as long as it lasts.
    */
   #recipient(address: string): Recipient {
-    const id = this.#hinted?.address === address ? this.#hinted.id : undefined
+    const hintedId = this.#hinted?.address === address ? this.#hinted.id : undefined
+    const id =
+      hintedId ?? (this.#doubted.has(address) ? this.#listed().find((one) => one.address === address)?.id : undefined)
     return { clusterId: this.#deps.clusterId, node: id === undefined ? 'controller' : nodeName('controller', id) }
   }
 
-  /**
-   * Switches from a failed or inactive controller to the address in `hint`, or else to the next controller in the list.
-   */
-  switchController(failed: Peer, hint?: NodeEndpoint): void {
-    if (this.#closed || this.current() !== failed) return
+  /** Switches from an inactive controller to the address in `hint`, or else to the next controller in the list. */
+  redirect(inactive: Peer, hint: NodeEndpoint | undefined): void {
+    if (this.#closed || this.current() !== inactive) return
     // If the hint names the address that sent it, the connection may lead to the wrong node. A call with the id shows that.
-    if (
-      hint !== undefined &&
-      hint.address !== '' &&
-      (hint.address !== failed.address || hint.id !== this.#hinted?.id)
-    ) {
+    if (hint?.address && (hint.address !== inactive.address || hint.id !== this.#hinted?.id)) {
       this.#hinted = hint
       return
     }
+    this.switchController(inactive)
+    this.#doubted.add(inactive.address)
+  }
+
+  /** Switches from a failed controller to the next one in the list. */
+  switchController(failed: Peer): void {
+    if (this.#closed || this.current() !== failed) return
+    this.#doubted.delete(failed.address)
     this.#failedAttempts++
     const candidates = this.#candidates()
     this.#hinted = undefined
@@ -191,7 +202,7 @@ export class ControllerLink {
         return response
       } catch (error) {
         if (error instanceof WeirError && error.code === ErrorCode.NOT_CONTROLLER) {
-          this.switchController(peer, error.leader)
+          this.redirect(peer, error.leader)
         } else if (error instanceof NetworkError && mismatchOf(error) !== undefined) {
           this.logUnreachable(peer, error)
           this.switchController(peer)
