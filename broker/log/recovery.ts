@@ -298,11 +298,14 @@ async function load(
   let segments = await scan.run()
   // A corrupt last epoch could win an election, or keep the replica from following its leader.
   const isStateLost = hints.purgedOffset === UNKNOWN_PURGED_OFFSET
-  const rejectedOffset = isStateLost ? epochRecovery.findUnconfirmedBatch() : undefined
+  const rejectedOffset = isStateLost || scan.isLastEpochDisputed ? epochRecovery.findUnconfirmedBatch() : undefined
   if (rejectedOffset !== undefined && hints.rejectedOffset === undefined) {
+    const reason = `nothing confirms the leader epoch at offset ${rejectedOffset}`
+    await stored.saveUncertainty?.(reason)
     await Promise.all(segments.map((segment) => segment.close()))
     opened.length = 0
-    return load(deps, config, { ...stored, rejectedOffset }, await deps.disk.list(deps.dir), opened)
+    const damage = worseOf(stored.damage, uncertain(reason))
+    return load(deps, config, { ...stored, damage, rejectedOffset }, await deps.disk.list(deps.dir), opened)
   }
   const end = segments.at(-1)?.nextOffset ?? 0
   const epochs = epochRecovery.result(end)

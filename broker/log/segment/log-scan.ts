@@ -4,7 +4,7 @@
 
 import { DiskError, type Clock, type Disk, type Logger, type Metrics } from '../../../src/lib/ports.ts'
 import { BATCH_HEADER_BYTES, batchBytes, lastOffset } from '../../../src/lib/records/batch.ts'
-import { headerFault } from '../../../src/lib/storage/batch-format.ts'
+import { headerFault, isEpochFault } from '../../../src/lib/storage/batch-format.ts'
 import {
   GAP_INDEX_SUFFIX,
   INDEX_SUFFIX,
@@ -119,6 +119,11 @@ export class LogScan {
     await this.#drop(opened.filter((segment) => !kept.has(segment)))
     this.#report(end, opened.length - valid.length)
     return valid
+  }
+
+  /** True if the scan has stopped at an intact batch whose leader epoch contradicts that of the last batch. */
+  get isLastEpochDisputed(): boolean {
+    return isEpochFault(this.#truncation?.reason ?? '')
   }
 
   #isKnownSegment(base: number): boolean {

@@ -22,6 +22,8 @@ import {
 } from '../records/batch.ts'
 import { RELATIVE_OFFSET_MAX } from './index-format.ts'
 
+const LOWER_EPOCH = 'is lower than the preceding leader epoch'
+
 export interface FrameFault {
   readonly problem: string
   /** True if the file ends in the middle of the batch, as it can after a crash during a write. */
@@ -109,7 +111,10 @@ export function offsetFault(
  * cover the epoch. An epoch of -1 (none) is always valid.
  */
 export function epochFault(epoch: number, before: number): string | undefined {
-  return epoch < 0 || epoch >= before
-    ? undefined
-    : `leader epoch ${epoch} is lower than the preceding leader epoch ${before}`
+  return epoch < 0 || epoch >= before ? undefined : `leader epoch ${epoch} ${LOWER_EPOCH} ${before}`
+}
+
+/** True if `reason` contains a result of `epochFault`. */
+export function isEpochFault(reason: string): boolean {
+  return reason.includes(LOWER_EPOCH)
 }

@@ -233,6 +233,13 @@ describe('a flipped bit in a log', () => {
     expect(await served(next)).to.deep.equal(allBut())
   })
 
+  it('in the epoch of an unverifiable batch does not make that the latest epoch of the log', async () => {
+    const fixture = copyOf(await stopped(BATCHES, LOG, false), ['.kafka_cleanshutdown', 'checkpoint', 'log-summaries'])
+    flip(fixture, `${FILES[1]}.log`, BYTES + 14, 8)
+    const log = await started(fixture)
+    expect([log.logEndOffset, log.epochs.latestEpoch, log.integrity.condition]).to.deep.equal([8, 2, 'uncertain'])
+  })
+
   it('is resolved by restoring the segment from a backup while the broker is stopped', async () => {
     const fixture = await stopped()
     const path = `${FILES[0]}.log`
