@@ -194,7 +194,7 @@ export class LogManager {
       intervalMs: () => options.cleaner.intervalMs,
       logs: () => this.#maintenance.compactable(),
       scrub: (hosted) => {
-        this.#scrubber.add(hosted)
+        this.#scrubber.add(hosted, hosted.log.repairer.firstStoredOffset)
       },
       limits: () => ({
         mapBytesMax: options.cleaner.mapBytesMax,

@@ -85,6 +85,18 @@ export class LogRepairer {
     }
   }
 
+  /** The offset of the first batch on disk. The first segment can begin with deleted records. */
+  get firstStoredOffset(): number {
+    return this.#log.segments.all[0]!.baseOffset
+  }
+
+  /** A corrupt range of deleted records in a segment that stays. Nothing is lost, but compaction cannot pass it. */
+  get deletedCorruptRange(): CorruptRange | undefined {
+    const { logStartOffset, segments } = this.#log
+    if (logStartOffset >= segments.active.nextOffset) return undefined
+    return segments.find(logStartOffset).corruptRanges.find(({ to }) => to.offset <= logStartOffset)
+  }
+
   /** Reads from one segment file, also before the log start offset. See `SegmentReader.read`. */
   async readSegment(request: SegmentReadRequest): Promise<SegmentRead> {
     const { deps, epochs, segments } = this.#log

@@ -1,7 +1,7 @@
 // Periodically reads all logs of a broker at a limited rate, to detect corruption in records that no client reads. The
 // regular read path validates the batches and reports any corruption.
 
-import type { Clock, Metrics, Timer, Timers } from '../../../src/lib/ports.ts'
+import { DiskError, type Clock, type Metrics, type Timer, type Timers } from '../../../src/lib/ports.ts'
 import { CorruptRangeError } from '../segment/corruption.ts'
 import type { HostedLog } from '../hosted-log.ts'
 import { releaseBuffer } from '../buffer-pool.ts'
@@ -61,10 +61,13 @@ export class LogScrubber {
     if (!this.#isReading) this.#stepAfter(0, true)
   }
 
-  /** Starts scrubbing the log's current records immediately, and includes the log in all later passes. */
-  add(hosted: HostedLog): void {
+  /**
+   * Starts scrubbing the log's current records immediately, and includes the log in all later passes. `offset` may be
+   * that of a deleted record in the first segment.
+   */
+  add(hosted: HostedLog, offset = hosted.log.localLogStartOffset): void {
     this.#logs.add(hosted)
-    const { logEndOffset: endOffset, localLogStartOffset: offset } = hosted.log
+    const endOffset = hosted.log.logEndOffset
     if (offset === endOffset || this.#unfinished.has(hosted)) return
     this.#unfinished.set(hosted, { hosted, offset, endOffset })
     if (!this.#isBusy) this.#stepAfter(0, true)
@@ -124,21 +127,22 @@ async function readNext(cursor: ScrubCursor): Promise<number> {
     endOffset,
     hosted: { log }
   } = cursor
-  const offset = Math.max(cursor.offset, log.localLogStartOffset)
+  const { localLogStartOffset, repairer } = log
+  const offset = Math.max(cursor.offset, repairer.firstStoredOffset)
+  const isDeleted = offset < localLogStartOffset && log.isOpen
+  const request = { maxBytes: READ_BYTES, atLeastOneBatch: true, borrows: true }
   try {
-    const { bytes, nextOffset } = await log.repairer.scrub({
-      offset,
-      endOffset,
-      maxBytes: READ_BYTES,
-      atLeastOneBatch: true,
-      borrows: true
-    })
+    const { bytes, nextOffset } = await (isDeleted
+      ? repairer.readSegment({ offset, endOffset: localLogStartOffset, ...request })
+      : repairer.scrub({ offset: Math.max(offset, localLogStartOffset), endOffset, ...request }))
     releaseBuffer(bytes)
-    cursor.offset = bytes.length === 0 ? endOffset : nextOffset
+    if (bytes.length > 0) cursor.offset = nextOffset
+    else cursor.offset = isDeleted ? localLogStartOffset : endOffset
     return bytes.length
   } catch (error) {
-    if (!(error instanceof CorruptRangeError)) throw error
-    cursor.offset = error.range.to.offset
+    if (error instanceof CorruptRangeError) cursor.offset = error.range.to.offset
+    else if (isDeleted && error instanceof DiskError) cursor.offset = localLogStartOffset
+    else throw error
     return 0
   }
 }

@@ -40,6 +40,8 @@ export class Repairs {
   readonly #deps: RepairsDependencies
   /** The corrupt ranges of each log, and the monotonic time at which each was found. */
   readonly #corruptRanges = new Map<HostedLog, Map<CorruptRange, number>>()
+  /** The logs whose only corrupt records are deleted ones. They are neither reported nor copied. */
+  readonly #toRewrite = new Set<HostedLog>()
   /** The offset at which the leader's log was last found to be unreadable. */
   readonly #leaderFaults = new WeakMap<HostedLog, number>()
   /** The logs that repair rounds skip. See `takeOver`. */
@@ -110,12 +112,14 @@ export class Repairs {
       metrics.count('weir_log_damage_found_total')
       logger.error('found corrupt records on disk', { ...rangeOf(hosted, corrupt), reason: corrupt.reason })
     }
+    if (known.size === 0 && hosted.log.isOpen && hosted.log.repairer.deletedCorruptRange) this.#toRewrite.add(hosted)
+    else this.#toRewrite.delete(hosted)
     if (known.size > 0) this.#corruptRanges.set(hosted, known)
     else if (!this.#takenOver.has(hosted.log) && this.#corruptRanges.delete(hosted)) hosted.log.repairer.finish()
   }
 
   #scheduleRound(delayMs: number): void {
-    if (this.#closed || this.#corruptRanges.size === 0) return
+    if (this.#closed || this.#corruptRanges.size + this.#toRewrite.size === 0) return
     this.#timer ??= this.#deps.timers.after(delayMs, () => {
       void this.#round()
     })
@@ -132,8 +136,33 @@ export class Repairs {
         this.#update(hosted)
       }
     }
+    for (const hosted of this.#toRewrite) {
+      if (this.#closed) return
+      if (this.#takenOver.has(hosted.log)) continue
+      this.#latestRepair = this.#dropDeleted(hosted)
+      await this.#latestRepair
+      this.#update(hosted)
+    }
     this.#timer = undefined
     this.#scheduleRound(RETRY_MS)
+  }
+
+  /** Rewrites a segment without its corrupt, deleted records. */
+  async #dropDeleted({ log, partition, topic }: HostedLog): Promise<void> {
+    const range = log.isOpen ? log.repairer.deletedCorruptRange : undefined
+    try {
+      if (range !== undefined) await log.repairer.repair(range, () => Promise.resolve(undefined))
+    } catch (error) {
+      // The rewrite has found corrupt records that are still needed, and their repair comes first.
+      if (error instanceof CorruptRangeError) return
+      if (!(error instanceof DiskError)) throw error
+      this.#deps.logger.warn('failed to repair corrupt records, retrying', {
+        topic,
+        partition,
+        code: error.code,
+        reason: error.message
+      })
+    }
   }
 
   async #repair(hosted: HostedLog, corrupt: CorruptRange, foundMs: number): Promise<void> {
