@@ -59,11 +59,13 @@ export class Abandonment {
   /** Gives up the records that only abandoned queues keep. Call this only while a replica is low on space. */
   async release(): Promise<void> {
     const { index: partition, leader, log, topic, topicId } = this.#partition
-    const oldEnd = await this.#age.arrivedEnd(this.#deps.clock.agreedMs() ?? 0, this.#deps.abandonedAfterMs())
+    const nowMs = this.#deps.clock.agreedMs()
+    if (nowMs === undefined) return
+    const oldEnd = await this.#age.arrivedEnd(nowMs, this.#deps.abandonedAfterMs())
     if (!log.isOpen) return
     for (const { kind, localBytes, name } of log.cleanup.plan.holds) {
       if (kind !== 'queue' || localBytes === 0 || !this.#idle.has(name) || this.#lostEnds.has(name)) continue
-      if ((await this.#hasOverdueJob(name, oldEnd)) && this.#idle.has(name)) this.#lostEnds.set(name, 0)
+      if ((await this.#hasOverdueJob(name, nowMs, oldEnd)) && this.#idle.has(name)) this.#lostEnds.set(name, 0)
     }
     if (!log.isOpen || this.#partition.leader !== leader) return
     const { holds } = log.cleanup.plan
@@ -85,15 +87,14 @@ export class Abandonment {
   }
 
   /** A queue needs no worker while none of its jobs is due, so being idle is not enough. */
-  async #hasOverdueJob(group: string, oldEnd: number): Promise<boolean> {
+  async #hasOverdueJob(group: string, nowMs: number, oldEnd: number): Promise<boolean> {
     const { index: partition, topicId } = this.#partition
     const limitMs = this.#deps.abandonedAfterMs()
     const reader = this.#idle.get(group)!.find(({ letters }) => letters.length === 0)
     // A holder of letters is idle only if its redriven jobs are ready.
     if (reader === undefined) return true
     // Loading a queue without a position would give it one.
-    if (!reader.partitions.includes(partition))
-      return this.#age.hasDueRecord((this.#deps.clock.agreedMs() ?? 0) - limitMs, oldEnd)
+    if (!reader.partitions.includes(partition)) return this.#age.hasDueRecord(nowMs - limitMs, oldEnd)
     const ageMs = await this.#deps.shares
       .openView(group, { topicId, partition })
       .then((view) => measureReadyMs(view, oldEnd))
