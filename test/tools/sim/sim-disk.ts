@@ -86,6 +86,8 @@ export class SimDisk {
   isOutdated = false
   /** True if the only damage is the loss of batches before a recovery point, which recovery must detect. */
   hasLostWrites = false
+  /** The machine's clock, which stamps the files. */
+  machineMs = (): number => Infinity
   /** Called when an asynchronous operation starts. */
   onBegin: ((op: DiskOperation, path: string) => void) | undefined
 
@@ -125,6 +127,12 @@ export class SimDisk {
       },
       list: (dir) => this.#later(lifetime, 'list', dir, () => [...this.#directory(dir, 'list').names]),
       exists: (path) => this.#later(lifetime, 'exists', path, () => this.#find(path) !== undefined),
+      modifiedMs: (path) =>
+        this.#later(lifetime, 'exists', path, () => this.#fileAt(path).modifiedMs ?? this.machineMs()),
+      setModifiedMs: (path, ms) =>
+        this.#later(lifetime, 'exists', path, () => {
+          this.#fileAt(path).modifiedMs = ms
+        }),
       namingRules: () => Promise.resolve({ ignoresCase: false, reservesDeviceNames: false }),
       identityOf: (path) => this.#later(lifetime, 'identityOf', path, () => this.#identityOf(path)),
       makeDir: (dir) =>
@@ -336,6 +344,7 @@ export class SimDisk {
           if (closed) throw failure('EBADF', path, 'truncate: the handle is closed')
           this.#freeBytes += file.size - size
           file.truncate(size)
+          file.modifiedMs = this.machineMs()
           checkSentBytes(file, size, Infinity, keepsSentBytes)
         }),
       close: () => {
@@ -349,6 +358,7 @@ export class SimDisk {
   }
 
   #write(file: SimFile, path: string, parts: readonly Uint8Array[], position: number): void {
+    file.modifiedMs = this.machineMs()
     let at = position
     for (const part of parts) {
       const grows = Math.max(0, at + part.length - file.size)
@@ -420,6 +430,12 @@ export class SimDisk {
     if (this.#freeBytes === 0) throw failure('ENOSPC', path, 'create')
     const file = new SimFile()
     parent.set(name, file)
+    return file
+  }
+
+  #fileAt(path: string): SimFile {
+    const file = this.peek(path)
+    if (file === undefined) throw failure('ENOENT', path, 'look up')
     return file
   }
 

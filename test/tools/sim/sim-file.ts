@@ -41,6 +41,8 @@ export class SimFile {
   changes = 0
   /** The number of failed writebacks. Each is reported only to the descriptors that were open at the time. */
   writebackErrors = 0
+  /** The mtime. Undefined for a file that a fault or a test has put on the disk. */
+  modifiedMs: number | undefined
 
   get size(): number {
     return this.#size

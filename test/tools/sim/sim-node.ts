@@ -135,6 +135,7 @@ export class SimNode {
     this.files = new BufferedDisk(this.disk, (path) => this.broker?.logs.writeBehind.peek(path))
     this.stores = new SimStores(world, name)
     this.clock = new SimClock(world, world.random.fork(`clock ${name}`), machine.id)
+    this.disk.machineMs = () => this.clock.wallMs + this.clock.errorMs
     this.time = new ObservedTime(world, name, machine.clusterClocks)
     network.assignAddress(this.address, name)
     network.assignAddress(this.kafkaAddress, name)
