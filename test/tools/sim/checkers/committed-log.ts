@@ -88,6 +88,13 @@ export class CommittedLog {
     this.#open.clear()
   }
 
+  /** Adds a record that this copy of a log never had, but that a dead letter has preserved. No reader requires it. */
+  adopt(record: LoggedRecord): void {
+    const all = [...this.records.values(), record].sort((a, b) => a.offset - b.offset)
+    this.records.clear()
+    for (const one of all) this.records.set(one.offset, one)
+  }
+
   /** Returns the records with a key, in offset order. */
   withKey(key: string): readonly LoggedRecord[] {
     return this.#byKey.get(key) ?? []

@@ -52,6 +52,7 @@ export function inheritMirroredJobs(
   for (const record of source.log.records.values()) {
     if (record.offset >= target.log.copiedEnd || !source.jobs.isVisible(record)) continue
     const old = source.jobs.of(source.log, record.offset)
+    if (old.firstLetterMs < promotedMs && !target.log.records.has(record.offset)) target.log.adopt(record)
     const job = target.jobs.of(target.log, record.offset)
     // The source's queue passes over a record that it has lost or never held, although the copy may still have it.
     job.mayBeCanceled =

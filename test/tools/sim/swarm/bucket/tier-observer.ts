@@ -8,10 +8,12 @@ import {
   recoveredSequence,
   type TierHead
 } from '../../../../../src/lib/metadata/remote.ts'
-import { baseOffset, lastOffset, producerId } from '../../../../../src/lib/records/batch.ts'
+import { baseOffset, isControl, lastOffset, producerId, recordCount } from '../../../../../src/lib/records/batch.ts'
 import { trimBatches } from '../../../../../src/lib/records/filter-batch.ts'
+import { recordsOf } from '../../../../../src/lib/records/record.ts'
 import type { CommittedLog } from '../../checkers/committed-log.ts'
 import type { SimNode } from '../../sim-node.ts'
+import { contentOf } from '../records.ts'
 import type { Swarm } from '../swarm.ts'
 import { BucketContents, type RemoteSegment } from './bucket-contents.ts'
 
@@ -99,14 +101,14 @@ export class TierObserver {
       const offset = baseOffset(batch)
       // A mirror's history can begin within its first batch.
       const committed = this.#swarm.recorder.batchAt(log, lastOffset(batch))
-      if (
-        committed === undefined ||
+      const isSame =
+        committed !== undefined &&
         Buffer.compare(
           trimBatches(committed, startOffset, () => undefined),
           batch
-        ) !== 0
-      )
-        throw new Error(`the batch at ${offset} was not committed`)
+        ) === 0
+      if (!isSame && !isCompactedCopy(log, batch)) throw new Error(`the batch at ${offset} was not committed`)
+      if (!isSame && recordCount(batch) === 0) continue
       const outcome = log.records.get(offset)?.transaction?.outcome ?? 'COMMIT'
       const isListed = aborted.some(
         (one) => one.producerId === producerId(batch) && one.firstOffset <= lastOffset(batch) && offset < one.lastOffset
@@ -120,4 +122,21 @@ export class TierObserver {
   #fail(what: string): void {
     this.#swarm.world.fail('bucket', what)
   }
+}
+
+/** A topic can be uploaded once its policy no longer compacts it. Its batches may then have lost records. */
+function isCompactedCopy(log: CommittedLog, batch: Uint8Array): boolean {
+  if (!log.identity.mayBeCompacted || lastOffset(batch) >= log.endOffset) return false
+  const kept = new Set<number>()
+  for (const record of recordsOf(batch, 0)) {
+    const original = log.records.get(record.offset)
+    kept.add(record.offset)
+    if (isControl(batch)) return original === undefined
+    const { id, key, value } = contentOf(record)
+    if (original?.id !== id || original.key !== key || original.value !== value) return false
+  }
+  const spanned = [...log.records.values()].filter(
+    ({ offset }) => offset >= baseOffset(batch) && offset <= lastOffset(batch)
+  )
+  return spanned.every((record) => kept.has(record.offset) || !log.isRequired(record))
 }
