@@ -1,6 +1,5 @@
 // Provides and saves the state that lets the next startup skip the flushed batches of a partition log.
 
-import { encodeAborted } from '../../src/lib/storage/aborted-index.ts'
 import type { LogSummary } from '../../src/lib/storage/log-summaries.ts'
 import {
   UNPROMOTED_EPOCH,
@@ -194,7 +193,7 @@ export class LogCheckpoint {
           segments: core.segments.all.map(({ summary }) => summary),
           epochs: core.epochs.entries,
           producers: core.producers.snapshot(),
-          aborted: encodeAborted(core.producers.aborted.within(0, Infinity))
+          aborted: core.producers.aborted.encode()
         }
   }
 }

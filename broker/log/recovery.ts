@@ -6,7 +6,6 @@
 // See src/lib/storage/batch-format.ts for the rules on offset gaps.
 
 import type { NodeClock, Disk, Logger, Metrics } from '../../src/lib/ports.ts'
-import { decodeAborted } from '../../src/lib/storage/aborted-index.ts'
 import {
   GAP_INDEX_SUFFIX,
   INDEX_SUFFIX,
@@ -232,7 +231,7 @@ export function loadLogFromSummary(
   }
   producers.snapshotOffset = end
   if (offsets.snapshotOffset === end) producers.snapshotChecksum = offsets.snapshotChecksum
-  for (const aborted of decodeAborted(summary.aborted).entries) producers.aborted.add(aborted)
+  producers.aborted.addEncoded(summary.aborted)
   const epochs = new LeaderEpochs(summary.epochs)
   epochs.truncateFromEnd(end)
   const listed = decodeSegmentList(offsets.layout)

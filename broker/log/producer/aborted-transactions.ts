@@ -6,11 +6,12 @@
 // format has no checksum, so the replica state holds one for the entries of all files.
 
 import { crc32c } from '../../../src/lib/records/crc32c.ts'
-import { decodeAborted, encodeAborted, type AbortedTransaction } from '../../../src/lib/storage/aborted-index.ts'
+import type { AbortedTransaction } from '../../../src/lib/storage/aborted-index.ts'
 import { LOG_SUFFIX, offsetFileName, offsetsOfFiles, TXN_INDEX_SUFFIX } from '../../../src/lib/storage/file-names.ts'
 import { writeSmallFile } from '../../../src/lib/storage/small-file.ts'
 import { readBytesOrEmpty } from '../../../src/lib/storage/unreadable-file.ts'
 import type { LogLocation } from '../clear-marker.ts'
+import { AbortedList } from './aborted-list.ts'
 
 export interface CorruptTxnIndex {
   readonly path: string
@@ -19,7 +20,7 @@ export interface CorruptTxnIndex {
 
 export class AbortedTransactions {
   /** The aborted transactions, ordered by marker offset. */
-  #all: AbortedTransaction[] = []
+  #all = new AbortedList()
   #generation = 0
   #lastChecksum: { readonly key: string; readonly value: number } | undefined
 
@@ -37,12 +38,27 @@ export class AbortedTransactions {
 
   /** Adds an aborted transaction unless it is already listed. Duplicates occur when an abort marker is replayed. */
   add(aborted: AbortedTransaction): void {
-    if (aborted.lastOffset > (this.#all.at(-1)?.lastOffset ?? -1)) this.#all.push(aborted)
+    if (aborted.lastOffset > (this.isEmpty ? -1 : this.#all.markerOffsetAt(this.#all.length - 1)))
+      this.#all.push(aborted)
+  }
+
+  /** Encodes all entries in the format of an index file. */
+  encode(): Uint8Array {
+    return this.#all.encode()
+  }
+
+  /** Adds the entries in the result of `encode`. */
+  addEncoded(bytes: Uint8Array): void {
+    this.#addAll(AbortedList.decode(bytes).entries)
+  }
+
+  #addAll(entries: AbortedList): void {
+    for (let index = 0; index < entries.length; index++) this.add(entries.get(index))
   }
 
   /** Removes the entries whose markers are at or after `offset`. A replay from that offset adds them again. */
   forgetFrom(offset: number): void {
-    this.#all.length = this.#firstAt(offset)
+    this.#all.remove(this.#firstAt(offset), this.#all.length)
     this.#lastChecksum = undefined
   }
 
@@ -52,7 +68,7 @@ export class AbortedTransactions {
     if (from >= to) return 0
     const key = `${this.#generation} ${from} ${to}`
     if (this.#lastChecksum?.key !== key) {
-      this.#lastChecksum = { key, value: crc32c(encodeAborted(this.#all.slice(from, to))) }
+      this.#lastChecksum = { key, value: crc32c(this.#all.encode(from, to)) }
     }
     return this.#lastChecksum.value
   }
@@ -61,7 +77,7 @@ export class AbortedTransactions {
   within(from: number, end: number): readonly AbortedTransaction[] {
     const found: AbortedTransaction[] = []
     for (let index = this.#firstAt(from); index < this.#all.length; index++) {
-      const entry = this.#all[index]!
+      const entry = this.#all.get(index)
       if (entry.firstOffset < end) found.push(entry)
       if (entry.lastStableOffset >= end) break
     }
@@ -81,7 +97,7 @@ export class AbortedTransactions {
     let high = this.#all.length
     while (low < high) {
       const middle = (low + high) >>> 1
-      if (this.#all[middle]!.lastOffset < offset) low = middle + 1
+      if (this.#all.markerOffsetAt(middle) < offset) low = middle + 1
       else high = middle
     }
     return low
@@ -100,30 +116,31 @@ export class AbortedTransactions {
     end: number,
     names?: readonly string[]
   ): Promise<readonly CorruptTxnIndex[]> {
-    this.#all = []
+    this.#all = new AbortedList()
     this.#generation++
     const { disk } = location
     const corrupt: CorruptTxnIndex[] = []
     for (const base of await basesOf(location, names)) {
       const path = pathOf(location, base)
-      const { entries, problem } = decodeAborted((await readBytesOrEmpty(disk, path)) ?? new Uint8Array(0))
+      const { entries, problem } = AbortedList.decode((await readBytesOrEmpty(disk, path)) ?? new Uint8Array(0))
       const reason = problem ?? findInconsistency(entries, base)
       if (reason !== undefined) {
         corrupt.push({ path, reason })
         continue
       }
-      const kept = entries.filter(({ lastOffset }) => lastOffset >= start && lastOffset < end)
-      if (kept.length === 0) await disk.remove(path)
-      else if (kept.length < entries.length) await writeSmallFile(disk, path, encodeAborted(kept))
-      for (const entry of kept) this.add(entry)
+      const { length } = entries
+      keepWithin(entries, start, end)
+      if (entries.length === 0) await disk.remove(path)
+      else if (entries.length < length) await writeSmallFile(disk, path, entries.encode())
+      this.#addAll(entries)
     }
     return corrupt
   }
 
   /** Durably writes the index file for the segment that spans the offsets [base, end). */
   async save(location: LogLocation, base: number, end: number): Promise<void> {
-    const entries = this.#all.slice(this.#firstAt(base), this.#firstAt(end))
-    if (entries.length > 0) await writeSmallFile(location.disk, pathOf(location, base), encodeAborted(entries))
+    const bytes = this.#all.encode(this.#firstAt(base), this.#firstAt(end))
+    if (bytes.length > 0) await writeSmallFile(location.disk, pathOf(location, base), bytes)
   }
 
   /** Removes the entries whose markers are at or after `end`. Must be called before any further append. */
@@ -138,12 +155,12 @@ export class AbortedTransactions {
 
   /** Rewrites the file of the segment at `base` if its entries in [start, end) are wrong, and resolves with its path. */
   async restore(location: LogLocation, base: number, start: number, end: number): Promise<string | undefined> {
-    const expected = this.#all.slice(this.#firstAt(start), this.#firstAt(end))
+    const expected = this.#all.encode(this.#firstAt(start), this.#firstAt(end))
     if (expected.length === 0) return undefined
     const path = pathOf(location, base)
-    const { entries, problem } = decodeAborted((await readBytesOrEmpty(location.disk, path)) ?? new Uint8Array(0))
-    const found = entries.filter(({ lastOffset }) => lastOffset >= start && lastOffset < end)
-    if (problem === undefined && Buffer.compare(encodeAborted(found), encodeAborted(expected)) === 0) return undefined
+    const { entries, problem } = AbortedList.decode((await readBytesOrEmpty(location.disk, path)) ?? new Uint8Array(0))
+    keepWithin(entries, start, end)
+    if (problem === undefined && Buffer.compare(entries.encode(), expected) === 0) return undefined
     await this.save(location, base, end)
     return path
   }
@@ -162,7 +179,7 @@ export class AbortedTransactions {
   /** Removes the entries whose markers are before `start`, the base offset of the log's first segment. */
   async deleteBefore(location: LogLocation, start: number): Promise<void> {
     if (this.#all.length === 0) return
-    this.#all = this.#all.slice(this.#firstAt(start))
+    this.#all.remove(0, this.#firstAt(start))
     this.#generation++
     await removeFiles(location, 0, start)
   }
@@ -175,11 +192,11 @@ export class AbortedTransactions {
   async compacted(location: LogLocation, base: number, end: number, markers: ReadonlySet<number>): Promise<void> {
     const [from, to] = [this.#firstAt(base), this.#firstAt(end)]
     if (from === to) return
-    const kept = this.#all.slice(from, to).filter(({ lastOffset }) => markers.has(lastOffset))
-    this.#all = this.#all.slice(0, from).concat(kept, this.#all.slice(to))
+    this.#all.remove(from, to, ({ lastOffset }) => markers.has(lastOffset))
+    const hasEntries = this.#firstAt(end) > from
     this.#generation++
     await this.save(location, base, end)
-    await removeFiles(location, kept.length === 0 ? base : base + 1, end)
+    await removeFiles(location, hasEntries ? base + 1 : base, end)
   }
 }
 
@@ -187,15 +204,20 @@ export class AbortedTransactions {
  * Returns a description of the first inconsistency in the entries, or undefined if there is none. Below feature
  * level 3, this is the only check.
  */
-function findInconsistency(entries: readonly AbortedTransaction[], base: number): string | undefined {
+function findInconsistency(entries: AbortedList, base: number): string | undefined {
   if (entries.length === 0) return 'the file is empty'
-  const wrong = entries.findIndex(
-    ({ firstOffset, lastOffset, lastStableOffset }, index) =>
-      firstOffset >= lastOffset ||
-      lastStableOffset > lastOffset + 1 ||
-      lastOffset <= (entries[index - 1]?.lastOffset ?? base - 1)
-  )
-  return wrong < 0 ? undefined : `the offsets of entry ${wrong} are out of order`
+  for (let index = 0; index < entries.length; index++) {
+    const { firstOffset, lastOffset, lastStableOffset } = entries.get(index)
+    const previous = index === 0 ? base - 1 : entries.markerOffsetAt(index - 1)
+    if (firstOffset >= lastOffset || lastStableOffset > lastOffset + 1 || lastOffset <= previous)
+      return `the offsets of entry ${index} are out of order`
+  }
+  return undefined
+}
+
+/** Removes the entries whose markers are not in [start, end). */
+function keepWithin(entries: AbortedList, start: number, end: number): void {
+  entries.remove(0, entries.length, ({ lastOffset }) => lastOffset >= start && lastOffset < end)
 }
 
 /** Removes the files of the segments with a base offset in [from, end). */

@@ -4,7 +4,7 @@
 import { ByteReader, ByteWriter } from '../base/bytes.ts'
 
 const VERSION = 0
-const ENTRY_BYTES = 34
+export const ABORTED_ENTRY_BYTES = 34
 
 export interface AbortedTransaction {
   readonly producerId: number
@@ -18,7 +18,7 @@ export interface AbortedTransaction {
 
 /** Encodes a .txnindex file. The caller owns the returned bytes. */
 export function encodeAborted(entries: readonly AbortedTransaction[]): Uint8Array {
-  const writer = new ByteWriter(entries.length * ENTRY_BYTES)
+  const writer = new ByteWriter(entries.length * ABORTED_ENTRY_BYTES)
   for (const { firstOffset, lastOffset, lastStableOffset, producerId } of entries) {
     writer.int16(VERSION)
     for (const value of [producerId, firstOffset, lastOffset, lastStableOffset]) writer.int64(value)

@@ -13,8 +13,8 @@ export const SWARM_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'broker/log/producer/aborted-transactions.ts',
-        find: '.filter(({ lastOffset }) => markers.has(lastOffset))',
-        replace: ''
+        find: '({ lastOffset }) => markers.has(lastOffset)',
+        replace: '() => true'
       },
       {
         file: 'broker/replica/fetch/committed-batches.ts',
