@@ -54,8 +54,8 @@ const IN_PRODUCTION: readonly (readonly [what: string, pattern: RegExp, exemptFi
     /Int32\(.*\bcrc32c\(|[uU]int32\(.*== crc32c\(/,
     /^src\/lib\/records\/crc32c\.ts$/
   ],
-  // Offsets and timestamps are numbers. Only the values and timestamps in users' records need all 64 bits.
-  ['a bigint', /\b\d+n\b|\bBigInt\b|\bbigint\b/, /^src\/lib\/(schema\/|records\/timestamp\.ts$)/],
+  // Offsets and timestamps are numbers. Only file ids and the values and timestamps in users' records need 64 bits.
+  ['a bigint', /\b\d+n\b|\bBigInt\b|\bbigint\b/, /^src\/lib\/(schema\/|records\/timestamp\.ts$|os\/node-disk\.ts$)/],
   [
     'a connection without a recipient (use dialNode)',
     /\bnetwork\.dial\(/,

@@ -1,14 +1,14 @@
 // Parses the options that name a bucket.
 
-import { resolve } from 'node:path'
-
 import { bucketUrlFault } from '../lib/base/bucket-url.ts'
 import { REMOTE_KEYS } from '../lib/config/remote-keys.ts'
+import { urlOfDirectory } from '../lib/os/file-url.ts'
 import { parseDirectory, UsageError } from './parse.ts'
 
 /** Accepts a URL or the path of a directory. Call it from the action, because Commander quotes an invalid value. */
 export function parseBucketUrl(text: string): string {
-  const url = /^\w+:/.test(text) ? text : `file://${resolve(parseDirectory(text))}`
+  // A single letter before the colon is a drive.
+  const url = /^\w{2,}:/.test(text) ? text : urlOfDirectory(parseDirectory(text))
   const fault = bucketUrlFault(url)
   if (fault !== undefined) throw new UsageError(fault.message)
   return url.replace(/\/$/, '')

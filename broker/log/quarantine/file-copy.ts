@@ -6,8 +6,17 @@ const CHUNK_BYTES = 1024 * 1024
 const BLOCK_BYTES = 4096
 /** Limits the dirty pages of a copy, which would delay the fsyncs of other logs. */
 const SYNC_BYTES = 16 * CHUNK_BYTES
-/** The errors of a file system that cannot create the hard link. */
-const NO_LINK_CODES: ReadonlySet<string> = new Set(['EPERM', 'EACCES', 'ENOTSUP', 'ENOSYS', 'EXDEV', 'EMLINK'])
+/** The errors of a file system that cannot create the hard link. Windows reports EISDIR. */
+const NO_LINK_CODES: ReadonlySet<string> = new Set([
+  'EPERM',
+  'EACCES',
+  'ENOTSUP',
+  'ENOSYS',
+  'EXDEV',
+  'EMLINK',
+  'EISDIR',
+  'EINVAL'
+])
 
 /** Resolves with the size of a file, or with 0 if there is no such file. */
 export async function fileBytes(disk: Disk, path: string): Promise<number> {

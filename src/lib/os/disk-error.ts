@@ -55,6 +55,11 @@ export function isRefused(error: unknown): boolean {
   return REFUSALS.has(errnoOf(error))
 }
 
+/** True if a hard link has failed because the file system has none. On Windows, libuv reports that as EISDIR. */
+export function isLinkUnsupported(error: unknown): boolean {
+  return isRefused(error) || errnoOf(error) === 'EISDIR'
+}
+
 /** Returns the result of `read`, or undefined on a system error such as a missing or unreadable file. */
 export function tryRead<T>(read: () => T): T | undefined {
   try {

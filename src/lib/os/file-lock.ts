@@ -12,7 +12,7 @@ import { resolve } from 'node:path'
 
 import type { DiskLock } from '../ports.ts'
 import { commandOutputSync } from './command-output.ts'
-import { asDiskError, diskError, errnoOf, tryRead } from './disk-error.ts'
+import { asDiskError, diskError, errnoOf, isLinkUnsupported, tryRead } from './disk-error.ts'
 
 /** The paths that this process has locked. They are tracked so that the process cannot lock the same path twice. */
 const held = new Set<string>()
@@ -129,18 +129,28 @@ function fileLock(path: string): () => void {
   throw busy(path, 'a competing process')
 }
 
-/** Creates the file atomically with its content, so that no process sees a lock without a holder. */
+/** Returns false if the file exists. */
 function createWith(path: string, content: string): boolean {
   const draft = `${path}.${randomBytes(6).toString('hex')}`
   fs.writeFileSync(draft, content, { flag: 'wx' })
   try {
-    fs.linkSync(draft, path)
+    publish(draft, path, content)
     return true
   } catch (error) {
     if (errnoOf(error) !== 'EEXIST') throw error
     return false
   } finally {
     fs.rmSync(draft, { force: true })
+  }
+}
+
+/** With a hard link, no process sees a lock without a holder. Where there are none, that can last for one write. */
+function publish(draft: string, path: string, content: string): void {
+  try {
+    fs.linkSync(draft, path)
+  } catch (error) {
+    if (!isLinkUnsupported(error)) throw error
+    fs.writeFileSync(path, content, { flag: 'wx' })
   }
 }
 
@@ -156,7 +166,8 @@ function removeStaleLock(path: string, found: string): void {
     if (errnoOf(error) === 'ENOENT') return
     throw error
   }
-  if (read(aside) !== found) fs.linkSync(aside, path)
+  const removed = read(aside) ?? ''
+  if (removed !== found) publish(aside, path, removed)
   fs.rmSync(aside, { force: true })
 }
 

@@ -43,6 +43,7 @@ export const levelStore: OpenKeyValueStore = async (path) => {
 class LevelStore implements KeyValueStore {
   readonly #database: Database
   readonly #path: string
+  readonly #disk = nodeDisk()
   /** The files that LevelDB had open at the previous check, keyed by the kind of file (manifest or log). */
   readonly #open = new Map<string, { readonly name: string; readonly identity: string }>()
 
@@ -62,6 +63,10 @@ class LevelStore implements KeyValueStore {
     await this.#attempt(`write ${batch.length} entries`, () =>
       this.#database.batch(operations, { sync: durability === 'sync' })
     )
+    // LevelDB calls fsync, which on macOS leaves the data in the drive's cache. Node's fsync uses F_FULLFSYNC there,
+    // which flushes that whole cache. The directory is the only file that is safe to open: LevelDB replaces its logs,
+    // and closing a descriptor of LOCK would release the lock.
+    if (durability === 'sync' && process.platform === 'darwin') await this.#disk.syncDir(this.#path)
   }
 
   async range(from: Uint8Array, to: Uint8Array, limit: number): ReturnType<KeyValueStore['range']> {

@@ -6,6 +6,7 @@ import { promisify } from 'node:util'
 
 import type { Disk } from '../ports.ts'
 import { createDirect } from './direct-file.ts'
+import { canSyncDirectories, retryWhileInUse } from './directory-entries.ts'
 import { asDiskError, errnoOf, isRefused } from './disk-error.ts'
 import { lockPath } from './file-lock.ts'
 import { NodeFile } from './node-file.ts'
@@ -79,13 +80,13 @@ export function nodeDisk(): Disk {
         await fs.promises.mkdir(dir, { recursive: true })
         if (options?.isPrivate === true) denyOtherUsers(dir)
       }),
-    rename: (from, to) => attempt(from, `rename to ${to}`, () => fs.promises.rename(from, to)),
+    rename: (from, to) => attempt(from, `rename to ${to}`, () => retryWhileInUse(() => fs.promises.rename(from, to))),
     link: (from, to) => attempt(from, `link to ${to}`, () => fs.promises.link(from, to)),
-    remove: (path) => attempt(path, 'remove', () => fs.promises.rm(path, { recursive: true, force: true })),
+    remove: (path) =>
+      attempt(path, 'remove', () => retryWhileInUse(() => fs.promises.rm(path, { recursive: true, force: true }))),
     syncDir: (dir) =>
       attempt(dir, 'sync directory', async () => {
-        // Windows cannot sync a directory, so only check that the directory exists.
-        if (process.platform === 'win32') return fs.promises.access(dir)
+        if (!canSyncDirectories()) return fs.promises.access(dir)
         const fd = await open(dir, fs.constants.O_RDONLY)
         try {
           await fsync(fd)
@@ -137,7 +138,8 @@ function isMissing(error: unknown): boolean {
  */
 export function identityOf(path: string): string | undefined {
   try {
-    const { dev, ino } = fs.statSync(path)
+    // The file ids of NTFS have more bits than a number.
+    const { dev, ino } = fs.statSync(path, { bigint: true })
     return `${dev}:${ino}`
   } catch (error) {
     if (isMissing(error)) return undefined

@@ -6,6 +6,7 @@ import * as fs from 'node:fs'
 import { dirname, isAbsolute } from 'node:path'
 
 import { weirError } from '../base/error-code.ts'
+import { retryWhileInUseSync, syncDirectorySync } from './directory-entries.ts'
 
 export interface OutputOptions {
   /** If true, only the owner can read a new file, or a new directory. */
@@ -62,16 +63,9 @@ function replace(file: string, data: string | Uint8Array, mode: number): void {
     } finally {
       fs.closeSync(fd)
     }
-    fs.renameSync(temporary, file)
+    retryWhileInUseSync(() => fs.renameSync(temporary, file))
   } finally {
     fs.rmSync(temporary, { force: true })
   }
-  // Windows cannot fsync a directory.
-  if (process.platform === 'win32') return
-  const directory = fs.openSync(dirname(file), 'r')
-  try {
-    fs.fsyncSync(directory)
-  } finally {
-    fs.closeSync(directory)
-  }
+  syncDirectorySync(dirname(file))
 }

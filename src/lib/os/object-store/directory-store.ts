@@ -4,7 +4,6 @@ import { randomUUID } from 'node:crypto'
 import {
   closeSync,
   fstatSync,
-  fsyncSync,
   mkdirSync,
   openSync,
   readdirSync,
@@ -14,13 +13,14 @@ import {
   rmSync,
   statSync
 } from 'node:fs'
-import { dirname, join, resolve } from 'node:path'
-import { fileURLToPath } from 'node:url'
+import { dirname, join } from 'node:path'
 
 import { noop } from '../../base/async.ts'
 import { free } from '../../base/free.ts'
 import { ObjectStoreError, type ObjectListRequest, type ObjectPage } from '../../ports.ts'
+import { retryWhileInUseSync, syncDirectorySync, canSyncDirectories } from '../directory-entries.ts'
 import { errnoOf, tryRead, unlessMissing } from '../disk-error.ts'
+import { directoryOfUrl } from '../file-url.ts'
 import { checkedKey, checkedSize, type GetRequest, type PutRequest, type StoreCalls } from './store-calls.ts'
 import { writeDurably } from './write-file.ts'
 
@@ -38,7 +38,7 @@ export class DirectoryStore implements StoreCalls {
   #cleanedMs = 0
 
   constructor(url: string, pageKeys = 5_000) {
-    this.#root = resolve(fileURLToPath(url))
+    this.#root = directoryOfUrl(url)
     this.#pageKeys = pageKeys
   }
 
@@ -51,15 +51,16 @@ export class DirectoryStore implements StoreCalls {
       try {
         writeDurably(upload, bytes, onProgress)
         mkdirSync(dirname(path), { recursive: true, mode: DIRECTORY_MODE })
-        renameSync(upload, path)
+        retryWhileInUseSync(() => renameSync(upload, path))
       } finally {
         free(bytes)
         rmSync(upload, { force: true })
       }
+      if (!canSyncDirectories()) return
       // Another broker may have created a parent, and not synced it yet.
       for (let dir = path; dir !== (created === undefined ? this.#root : dirname(created)); ) {
         dir = dirname(dir)
-        withFile(dir, fsyncSync)
+        syncDirectorySync(dir)
       }
     })
   }
@@ -99,11 +100,11 @@ export class DirectoryStore implements StoreCalls {
     withStoreErrors(() => {
       const paths = keys.map((key) => this.#pathOf(key))
       for (const path of paths) {
-        rmSync(path, { force: true })
+        retryWhileInUseSync(() => rmSync(path, { force: true }))
         onProgress()
       }
       for (const dir of new Set(paths.map((path) => dirname(path)))) {
-        unlessMissing(() => withFile(dir, fsyncSync))
+        unlessMissing(() => syncDirectorySync(dir))
         tryRead(() => this.#removeEmpty(dir))
       }
       // An idle cluster uploads nothing more, but its points still expire.

@@ -42,8 +42,8 @@ export function checkedSize(bytes: number): number {
   throw new ObjectStoreError('corrupt', `the object has ${bytes} bytes; the limit is ${OBJECT_BYTES_MAX}`)
 }
 
-/** Keys also come from objects in the bucket, and must not lead out of it. */
+/** Keys also come from objects in the bucket, and must not lead out of it. On Windows, a colon names a stream. */
 export function checkedKey(key: string): string {
-  if (!/(^|\/)\.|^\/|[\\\0]/.test(key)) return key
+  if (!/(^|\/)\.|^\/|[\\:\0]/.test(key)) return key
   throw new ObjectStoreError('corrupt', `invalid key ${JSON.stringify(key.slice(0, 200))}`)
 }

@@ -6,8 +6,10 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
 import { scratch } from '../../../../support/scratch.ts'
+import { PROCESS_TIMEOUT_MS } from '../../../../support/timeouts.ts'
 
-const DISK_MODULE = new URL('../../../../../src/lib/os/node-disk.js', import.meta.url).href
+const osModule = (name: string) => new URL(`../../../../../src/lib/os/${name}.js`, import.meta.url).href
+const systemError = (code: string) => `Object.assign(new Error('${code}'), { code: '${code}', syscall: 'fake' })`
 const WITHOUT_PROC = `const { readFileSync } = fs
   fs.readFileSync = (path, ...rest) => readFileSync(String(path).startsWith('/proc/') ? dir + path : path, ...rest)`
 const FAILING_FSYNC = `fs.fsync = (fd, done) => {
@@ -38,10 +40,14 @@ describe('faked platforms @slow', () => {
       ${patch}
       syncBuiltinESMExports()
       Object.defineProperty(process, 'platform', { value: '${name}' })
-      const disk = (await import('${DISK_MODULE}')).nodeDisk()
+      const disk = (await import('${osModule('node-disk')}')).nodeDisk()
       try { console.log(String(await (${expression}))) } catch (error) { console.log(error.code ?? error) }`
     const args = ['--input-type=module', '-e', script]
-    return execFileSync(process.execPath, args, { env: { PATH: bin }, encoding: 'utf8' }).trim()
+    return execFileSync(process.execPath, args, {
+      env: { PATH: bin },
+      encoding: 'utf8',
+      timeout: PROCESS_TIMEOUT_MS
+    }).trim()
   }
 
   it('skips directory syncs on Windows, but reports their failure on other platforms', () => {
@@ -49,6 +55,50 @@ describe('faked platforms @slow', () => {
     expect(evaluate({ name: 'win32', patch: FAILING_FSYNC }, sync)).to.equal('done')
     expect(evaluate({ name: 'linux', patch: FAILING_FSYNC }, sync)).to.equal('EPERM')
     expect(evaluate({ name: 'win32', patch: FAILING_FSYNC }, `disk.syncDir(dir + '/missing')`)).to.equal('ENOENT')
+  })
+
+  it('on Windows a directory bucket syncs no directory, and accepts a namespaced result of mkdir', () => {
+    const patch = `const { fsyncSync, mkdirSync } = fs
+      fs.fsyncSync = (fd) => (fs.fstatSync(fd).isDirectory() ? fs.readFileSync(fd) : fsyncSync(fd))
+      fs.mkdirSync = (...args) => mkdirSync(...args)?.replace(/^/, '//?')
+      const store = new (await import('${osModule('object-store/directory-store')}')).DirectoryStore('file://' + dir + '/b')`
+    const put = `(store.put({ key: 'a/b', bytes: new Uint8Array(1) }), store.delete(['a/b']), 'done')`
+    expect(evaluate({ name: 'win32', patch }, put)).to.equal('done')
+  })
+
+  it('on Windows a rename or removal waits for another program to close the file, but not for ever', () => {
+    const failing = (call: string, times: number) => `let left = ${times}
+      const real = fs.promises.${call}
+      fs.promises.${call} = (...args) => (left-- > 0 ? Promise.reject(${systemError('EPERM')}) : real(...args))
+      fs.writeFileSync(dir + '/a', '')`
+    for (const [call, expression] of [
+      ['rename', `disk.rename(dir + '/a', dir + '/b').then(() => 'done')`],
+      ['rm', `disk.remove(dir + '/a').then(() => 'done')`]
+    ] as const) {
+      expect(evaluate({ name: 'win32', patch: failing(call, 2) }, expression)).to.equal('done')
+      expect(evaluate({ name: 'linux', patch: failing(call, 1) }, expression)).to.equal('EPERM')
+      if (call === 'rm') expect(evaluate({ name: 'win32', patch: failing(call, 1e6) }, expression)).to.equal('EPERM')
+    }
+  })
+
+  it('tells apart file ids of more than 53 bits, which NTFS has', () => {
+    const patch = `fs.statSync = (path, options) => {
+      const ino = 2n ** 60n + BigInt(path.length)
+      return { dev: 1, ino: options?.bigint ? ino : Number(ino) } }`
+    const compare = `(await disk.identityOf('a')) === (await disk.identityOf('ab'))`
+    expect(evaluate({ name: 'win32', patch }, compare)).to.equal('false')
+  })
+
+  it('locks a directory without hard links, as on exFAT', () => {
+    const patch = `${WITHOUT_PROC}
+      fs.linkSync = () => { throw ${systemError('ENOTSUP')} }`
+    const lock = (content?: string) => {
+      const dir = newDir()
+      if (content !== undefined) writeFileSync(join(dir, 'lock'), content)
+      const holder = `disk.lock(dir + '/lock').then(() => parseInt(fs.readFileSync(dir + '/lock')) === process.pid)`
+      return evaluate({ name: 'darwin', patch }, holder, dir)
+    }
+    expect([lock(), lock(`${process.pid} \n`), lock(`${2 ** 30} \n`)]).to.deep.equal(['true', 'EBUSY', 'true'])
   })
 
   for (const [name, command, earlier, later] of [
