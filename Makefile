@@ -82,13 +82,7 @@ help:
 
 # Compiles, and bundles the servers and the console. Removes the output of deleted sources so that no stale test runs.
 build: node_modules/.package-lock.json
-	node_modules/.bin/tsc
-	@node dist/src/tools/bundle/main.js
-	@node dist/src/tools/console/main.js
-	@chmod +x dist/src/cli/main.js
-	@find $(addprefix dist/,$(SOURCE_DIRS)) -name '*.js' 2>/dev/null | while read -r file; do \
-		source=$${file#dist/}; [ -e "$${source%.js}.ts" ] || rm -f "$$file" "$$file.map" "$${file%.js}.d.ts"; \
-	done
+	@node src/tools/build.mjs
 
 # Runs the fast tests. The last line of output is `N passed, N failed[, N skipped]`.
 test: build

@@ -10,7 +10,7 @@ import { repoPath, sourceFiles } from './support/paths.ts'
 const ROOTS = [
   'controller/main.ts',
   'broker/main.ts',
-  'src/cli/main.ts',
+  'src/cli/bin.ts',
   'src/cli/drill-clock/preload.ts',
   'src/cli/drill-member/main.ts',
   'src/client/index.ts',

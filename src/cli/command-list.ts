@@ -75,13 +75,18 @@ Examples:
  */
 export async function commandsFor(args: readonly string[]): Promise<readonly AddCommand[]> {
   if (args[0] === '--version' || args[0] === '-V') return []
-  let at = 0
-  // Every global option takes a value, either after `=` or as the next argument.
-  while (args[at]?.startsWith('-') === true) at += args[at]!.includes('=') ? 1 : 2
-  const name = args[at] ?? ''
+  const name = commandNameOf(args)
   // `weir completion` lists every command, so it needs all of them loaded.
   const load = name === 'completion' ? undefined : LOADERS.get(name)
   return load === undefined ? allCommands() : [await load()]
+}
+
+/** Returns the first argument after the global options, or '' if there is none. */
+export function commandNameOf(args: readonly string[]): string {
+  let at = 0
+  // Every global option takes a value, either after `=` or as the next argument.
+  while (args[at]?.startsWith('-') === true) at += args[at]!.includes('=') ? 1 : 2
+  return args[at] ?? ''
 }
 
 /** Loads all commands, with the headings and examples of `weir --help`. */

@@ -6,7 +6,8 @@ import { types } from 'node:util'
 
 const LIBRARIES: Partial<Record<NodeJS.Platform, string>> = { linux: 'libc.so.6', darwin: 'libSystem.B.dylib' }
 
-type NativeFunction = (...args: readonly (number | string | ArrayBufferView)[]) => number
+type NativeArgument = number | string | ArrayBufferView | readonly (string | null)[]
+type NativeFunction = (...args: readonly NativeArgument[]) => number
 export type NativeFunctions<Name extends string> = Readonly<Record<Name, NativeFunction>>
 
 /** The part of koffi that is used. Its own types are not imported, because the package may be absent. */

@@ -4,9 +4,9 @@
 import { transformSync, type Options } from '@swc/core'
 import { build, type BuildOptions, type Plugin } from 'esbuild'
 import { mkdirSync, writeFileSync } from 'node:fs'
-import { basename, join, relative } from 'node:path'
+import { basename, join } from 'node:path'
 
-import { builtPath, repoPath, repoRoot } from '../paths.ts'
+import { builtPath, pathFilter, relativeSpecifier, repoPath, repoRoot } from '../paths.ts'
 import { EMBEDDING } from './embedded-packages.ts'
 
 export interface Chunks {
@@ -30,8 +30,8 @@ const TO_COMMONJS: Options = {
 const keepExportedNames: Plugin = {
   name: 'exported names',
   setup: (bundler) => {
-    bundler.onResolve({ filter: /\/(index|cluster)\.js$/ }, ({ kind, path }) =>
-      kind === 'entry-point' ? { namespace: 'entry', path: relative(repoRoot, path) } : undefined
+    bundler.onResolve({ filter: pathFilter(/\/(index|cluster)\.js$/) }, ({ kind, path }) =>
+      kind === 'entry-point' ? { namespace: 'entry', path: relativeSpecifier(repoRoot, path) } : undefined
     )
     bundler.onLoad({ filter: /./, namespace: 'entry' }, ({ path }) => ({
       resolveDir: repoRoot,
@@ -47,7 +47,10 @@ const keepExportedNames: Plugin = {
 
 /** Replaces the modules that `filter` matches with empty ones. */
 export function omitting(filter: RegExp): Plugin {
-  return { name: 'omitted modules', setup: (bundler) => bundler.onLoad({ filter }, () => ({ contents: 'export {}' })) }
+  return {
+    name: 'omitted modules',
+    setup: (bundler) => bundler.onLoad({ filter: pathFilter(filter) }, () => ({ contents: 'export {}' }))
+  }
 }
 
 export async function bundleChunks(

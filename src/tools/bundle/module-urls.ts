@@ -2,21 +2,20 @@
 
 import type { Plugin } from 'esbuild'
 import { readFileSync } from 'node:fs'
-import { relative } from 'node:path'
 
-import { repoPath } from '../paths.ts'
+import { pathFilter, relativeSpecifier, repoPath } from '../paths.ts'
 
 /** These modules look for native packages beside the running script, which may be an application's bundle. */
-const NATIVE_LOADERS = /\/(native-package|libc)\.js$/
+const NATIVE_LOADERS = pathFilter(/\/(native-package|libc)\.js$/)
 
 /** `bundleUrl` is the expression for the URL of the bundle, which is in `directory`. */
 export function preserveModuleUrls(directory: string, bundleUrl: string): Plugin {
   return {
     name: 'module URLs',
     setup: (bundler) => {
-      bundler.onLoad({ filter: /\/dist\/(src|broker|controller)\// }, ({ path }) => {
+      bundler.onLoad({ filter: pathFilter(/\/dist\/(src|broker|controller)\//) }, ({ path }) => {
         if (!path.startsWith(repoPath('dist'))) return undefined
-        const original = `new URL(${JSON.stringify(relative(directory, path))}, ${bundleUrl}).href`
+        const original = `new URL(${JSON.stringify(relativeSpecifier(directory, path))}, ${bundleUrl}).href`
         const url = NATIVE_LOADERS.test(path) ? bundleUrl : original
         return { contents: readFileSync(path, 'utf8').replaceAll('import.meta.url', url) }
       })

@@ -4,13 +4,16 @@
 import { build, type Plugin } from 'esbuild'
 import { join } from 'node:path'
 
-import { builtPath, repoPath } from '../paths.ts'
+import { builtPath, pathFilter, repoPath } from '../paths.ts'
 import { replaceFile } from './replace-file.ts'
 
 const FILE = 'registry-client.js'
 
 function replacing(filter: RegExp, contents: string): Plugin {
-  return { name: filter.source, setup: (bundler) => bundler.onLoad({ filter }, () => ({ contents })) }
+  return {
+    name: filter.source,
+    setup: (bundler) => bundler.onLoad({ filter: pathFilter(filter) }, () => ({ contents }))
+  }
 }
 
 /** Makes the broker's bundle load the part when it is first imported. */

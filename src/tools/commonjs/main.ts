@@ -3,12 +3,12 @@
 // modules.
 
 import { rmSync, writeFileSync } from 'node:fs'
-import { dirname, join, relative } from 'node:path'
+import { dirname, join } from 'node:path'
 
 import { bundleChunks, omitting, SDK_ENTRIES, writeChunks } from '../bundle/chunks.ts'
 import { copyDeclarations } from '../bundle/declarations.ts'
 import { preserveModuleUrls } from '../bundle/module-urls.ts'
-import { repoPath } from '../paths.ts'
+import { relativeSpecifier, repoPath } from '../paths.ts'
 
 const TO = repoPath('dist/commonjs')
 const ENTRIES = { ...SDK_ENTRIES, testing: 'src/testing/cluster' }
@@ -21,5 +21,8 @@ rmSync(TO, { recursive: true, force: true })
 writeChunks(chunks, TO, 'commonjs')
 copyDeclarations(Object.values(ENTRIES), TO)
 for (const [chunk, module] of Object.entries(ENTRIES)) {
-  writeFileSync(join(TO, `${module}.js`), `module.exports = require('${relative(dirname(module), chunk)}.js')\n`)
+  writeFileSync(
+    join(TO, `${module}.js`),
+    `module.exports = require('${relativeSpecifier(dirname(module), chunk)}.js')\n`
+  )
 }

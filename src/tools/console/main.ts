@@ -43,12 +43,13 @@ function isUpToDate(): boolean {
 
 /** Returns the project's files that the compiler read. Exits if it reports an error. */
 function checkTypes(): string[] {
-  const { status, stdout, stderr, error } = spawnSync(repoPath('node_modules/.bin/tsc'), ['-p', FROM, '--listFiles'], {
+  const args = ['node_modules/typescript/bin/tsc', '-p', FROM, '--listFiles']
+  const { status, stdout, stderr, error } = spawnSync(process.execPath, args, {
     cwd: repoRoot,
     encoding: 'utf8'
   })
   if (error !== undefined) throw error
-  const lines = stdout.split('\n')
+  const lines = stdout.split(/\r?\n/)
   const isFile = (line: string) => line !== '' && existsSync(line)
   if (status !== 0) {
     console.error(lines.filter((line) => !isFile(line)).join('\n') + stderr)

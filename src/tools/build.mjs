@@ -1,0 +1,46 @@
+// Builds the project without a shell or make, so that npm can build it on every platform. It runs before the compiler,
+// and is therefore JavaScript.
+//
+//   --install    first installs the dependencies, if they are missing or older than the lock file
+//   --commonjs   also writes the CommonJS copy, which only the package needs
+
+import { spawnSync } from 'node:child_process'
+import { chmodSync, existsSync, readdirSync, rmSync, statSync } from 'node:fs'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { parseArgs } from 'node:util'
+
+const SOURCE_DIRS = ['src', 'controller', 'broker', 'test']
+const EXECUTABLES = ['dist/src/cli/main.js', 'dist/src/cli/bin.js']
+
+function runScript(...args) {
+  const { status, error } = spawnSync(process.execPath, args, { stdio: 'inherit' })
+  if (error !== undefined) throw error
+  if (status !== 0) process.exit(status ?? 1)
+}
+
+function installDependencies() {
+  const installed = statSync('node_modules/.package-lock.json', { throwIfNoEntry: false })
+  if (installed !== undefined && installed.mtimeMs >= statSync('package-lock.json').mtimeMs) return
+  runScript(process.env.npm_execpath, 'ci', '--no-audit', '--no-fund')
+}
+
+/** Removes the output of deleted sources, so that no stale test runs and no stale module is packed. */
+function removeStaleOutput(dir) {
+  if (!existsSync(join('dist', dir))) return
+  for (const name of readdirSync(join('dist', dir), { recursive: true })) {
+    const module = join(dir, name.replace(/\.js$/, ''))
+    if (!name.endsWith('.js') || existsSync(`${module}.ts`)) continue
+    for (const extension of ['.js', '.js.map', '.d.ts']) rmSync(join('dist', module + extension), { force: true })
+  }
+}
+
+const { values } = parseArgs({ options: { install: { type: 'boolean' }, commonjs: { type: 'boolean' } } })
+process.chdir(fileURLToPath(new URL('../../', import.meta.url)))
+if (values.install) installDependencies()
+runScript('node_modules/typescript/bin/tsc')
+for (const dir of SOURCE_DIRS) removeStaleOutput(dir)
+for (const file of EXECUTABLES) chmodSync(file, 0o755)
+runScript('dist/src/tools/bundle/main.js')
+runScript('dist/src/tools/console/main.js')
+if (values.commonjs) runScript('dist/src/tools/commonjs/main.js')
