@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path'
 
 import type { Command } from 'commander'
 
+import { weirError } from '../../lib/base/error-code.ts'
 import { ignoredVariables } from '../../lib/config/environment.ts'
 import { readEnv } from '../../lib/os/process.ts'
 import { findConnectFailure, isExposed, parseAdvertisedHost, parseBindHost } from '../local/local-hosts.ts'
@@ -77,6 +78,7 @@ async function up(run: CommandRun, options: UpOptions): Promise<void> {
   }, 'withParent')
   const { LocalCluster } = await import('../local/local-cluster.ts')
   for (const reason of ignoredVariables(readEnv(), ['broker', 'controller'])) run.note(`warning: ${reason}`)
+  let failures: readonly string[] = []
   try {
     const cluster = await LocalCluster.start({
       controllers: options.controllers,
@@ -100,12 +102,14 @@ async function up(run: CommandRun, options: UpOptions): Promise<void> {
     await interrupted
     run.note('draining and stopping all nodes')
     await cluster.close()
+    failures = cluster.shutdownFailures
   } catch (error) {
     if (!stop.signal.aborted) throw error
     run.note('interrupted before the cluster was ready')
   } finally {
     removeHandler()
   }
+  if (failures.length > 0) throw weirError('UNKNOWN_SERVER_ERROR', `did not shut down cleanly: ${failures.join(', ')}`)
 }
 
 async function warnAboutAddresses(run: CommandRun, cluster: LocalCluster, options: UpOptions): Promise<void> {

@@ -13,6 +13,7 @@ import { isError } from '../../lib/base/realms.ts'
 import { LOCAL_GROUPS } from '../../lib/config/local-settings.ts'
 import { NO_LAST_POINT } from '../../lib/metadata/backup.ts'
 import { awaitExit, RestartBackoff } from '../../lib/os/child-policy.ts'
+import { isRequestedExit, type ExitStatus } from '../../lib/os/child-signals.ts'
 import { writeOutputFile } from '../../lib/os/output-file.ts'
 import { EPHEMERAL_DIR_VARIABLE, removeEphemeral } from '../../lib/os/parent-pipe.ts'
 import { PortReservations } from '../../lib/os/port-reservations.ts'
@@ -157,6 +158,11 @@ export class LocalCluster {
     return this.#closing
   }
 
+  /** Describes each node that crashed, or had to be killed, while `close` was stopping it. */
+  get shutdownFailures(): readonly string[] {
+    return this.#nodes.shutdownFailures
+  }
+
   /** Kills all nodes at once. Call `close` afterwards to clean up. */
   killAll(): void {
     this.#nodes.killAll()
@@ -182,6 +188,7 @@ class NodeSupervisor {
   /** The TLS settings of each node, keyed by node name, such as `broker-1`. Empty unless the cluster is secure. */
   #secured: ReadonlyMap<string, Readonly<Record<string, string>>> = new Map()
   clientFile: string | undefined
+  readonly shutdownFailures: string[] = []
   readonly #restarts = new Map<LocalNode, RestartBackoff>()
   readonly #failed = deferred<never>()
   #state: 'starting' | 'running' | 'stopping' = 'starting'
@@ -313,7 +320,7 @@ class NodeSupervisor {
 
   #onNodeExit(node: LocalNode, code: number | NodeJS.Signals): void {
     // Exit code 0 means that the node received SIGTERM and shut down gracefully.
-    const how = code === 0 ? 'was stopped' : `died (${typeof code === 'number' ? `exit code ${code}` : code})`
+    const how = code === 0 ? 'was stopped' : `died (${describeExit(code)})`
     if (this.#state === 'starting') {
       this.#failed.reject(weirError('BROKER_NOT_AVAILABLE', `${node.name} ${how} before it was ready`, node.tail()))
     }
@@ -359,6 +366,7 @@ class NodeSupervisor {
   async close(): Promise<void> {
     this.#state = 'stopping'
     const running = this.brokers.filter(({ alive }) => alive)
+    const stop = (node: LocalNode) => this.#stop(node)
     // Brokers that stop together share one last restore point, for which they need the controllers.
     await Promise.all(running.map(stop))
     const warned = running.find((node) => node.hasLogged(NO_LAST_POINT))
@@ -369,6 +377,20 @@ class NodeSupervisor {
     if (this.#temporary) removeEphemeral(this.data)
     await this.#release()
   }
+
+  async #stop(node: LocalNode): Promise<void> {
+    if (!node.alive) return
+    node.expectExit()
+    node.kill('SIGTERM')
+    node.kill('SIGCONT')
+    await awaitExit(systemTimers(), node.exited, STOP_TIMEOUT_MS, () => node.kill('SIGKILL'))
+    const status = await node.exited
+    if (!isRequestedExit(status)) this.shutdownFailures.push(`${node.name} (${describeExit(status)})`)
+  }
+}
+
+function describeExit(status: ExitStatus): string {
+  return typeof status === 'number' ? `exit code ${status}` : status
 }
 
 /**
@@ -406,14 +428,6 @@ function rejectOnAbort(signal: AbortSignal | undefined): Promise<never> {
     if (signal?.aborted === true) onAbort()
     else signal?.addEventListener('abort', onAbort, { once: true })
   })
-}
-
-async function stop(node: LocalNode): Promise<void> {
-  if (!node.alive) return
-  node.expectExit()
-  node.kill('SIGTERM')
-  node.kill('SIGCONT')
-  await awaitExit(systemTimers(), node.exited, STOP_TIMEOUT_MS, () => node.kill('SIGKILL'))
 }
 
 /**

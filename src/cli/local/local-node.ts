@@ -11,6 +11,7 @@ import { fileURLToPath } from 'node:url'
 import { deferred, noop, type Deferred } from '../../lib/base/async.ts'
 import { weirError } from '../../lib/base/error-code.ts'
 import { NODE_FLAGS } from '../../lib/node/flags.ts'
+import { exitStatusOf, signalChild } from '../../lib/os/child-signals.ts'
 import { LOG_FILE_VARIABLE } from '../../lib/os/error-output.ts'
 import { PARENT_PIPE_VARIABLE } from '../../lib/os/parent-pipe.ts'
 import { progressSignalsOf, STALL_MS, StartProgress } from './start-progress.ts'
@@ -118,7 +119,7 @@ export class LocalNode {
       })
       child.once('exit', (code, signal) => {
         this.#child = undefined
-        const status = code ?? signal ?? -1
+        const status = exitStatusOf(code, signal)
         exited.resolve(status)
         if (!this.#isExitExpected) this.#options.onUnexpectedExit(this, status)
       })
@@ -127,7 +128,7 @@ export class LocalNode {
 
   /** Sends a signal if the process is running. A suspended process handles SIGTERM only after SIGCONT. */
   kill(signal: 'SIGKILL' | 'SIGTERM' | 'SIGSTOP' | 'SIGCONT'): void {
-    this.#child?.kill(signal)
+    if (this.#child !== undefined) signalChild(this.#child, signal)
   }
 
   /** Marks the next exit as expected, so that `onUnexpectedExit` is not called. */
@@ -196,12 +197,13 @@ interface SpawnNodeOptions {
   readonly env: LocalNodeOptions['env']
 }
 
-/** Starts a node whose stdin is an empty pipe. When this process exits, the pipe closes and the node exits too. */
+/** Starts a node whose stdin is a parent pipe. When this process exits, the pipe closes and the node exits too. */
 export function spawnNode(kind: LocalNode['kind'], options: SpawnNodeOptions): ChildProcess {
   const { args = [], detached = false, env, outputs, release } = options
   const child = spawn(process.execPath, [...NODE_FLAGS, entryOf(kind, release), ...args], {
     stdio: ['pipe', ...outputs],
     detached,
+    windowsHide: true,
     env: { ...env, [PARENT_PIPE_VARIABLE]: '1' }
   })
   // Ignore EPIPE from a process that has already exited.

@@ -7,6 +7,7 @@ import { noop } from '../../lib/base/async.ts'
 import { variableOf } from '../../lib/config/environment.ts'
 import { BROKER_KEYS, type BrokerConfig } from '../../lib/config/keys.ts'
 import { staticEntries } from '../../lib/config/resolver.ts'
+import { exitStatusOf, signalChild } from '../../lib/os/child-signals.ts'
 import { errnoOf } from '../../lib/os/disk-error.ts'
 import { writeError } from '../../lib/os/error-output.ts'
 import { EXIT, readEnv } from '../../lib/os/process.ts'
@@ -41,8 +42,8 @@ export function spawnBroker(
   child.on('message', (notice) => {
     if (notice === 'listening' || notice === 'rejected') events.notice(notice)
   })
-  child.on('close', (code, signal) => events.exit(code ?? signal ?? EXIT.failed))
-  return child
+  child.on('close', (code, signal) => events.exit(exitStatusOf(code, signal)))
+  return { kill: (signal) => signalChild(child, signal) }
 }
 
 /** Only whole lines are forwarded, because concurrent writes to a shared pipe can interleave. */

@@ -3,16 +3,13 @@
 import { deferred } from '../../lib/base/async.ts'
 import { BROKER_KEYS } from '../../lib/config/keys.ts'
 import { awaitExit, RestartBackoff } from '../../lib/os/child-policy.ts'
+import { isRequestedExit, type ExitStatus } from '../../lib/os/child-signals.ts'
 import { EXIT, type NodeExitCode } from '../../lib/os/process.ts'
 import type { SupervisorNotice } from '../../lib/os/supervision.ts'
 import type { Ports, Timer } from '../../lib/ports.ts'
 
 /** drain.timeout.ms is dynamic, so only its maximum is known here. The rest is for flushing the logs. */
 const STOP_TIMEOUT_MS = BROKER_KEYS['drain.timeout.ms'].max + 60_000
-
-export type ExitStatus = number | NodeJS.Signals
-/** A broker dies from a termination signal if it receives the signal before it listens. */
-const REQUESTED_EXITS: ReadonlySet<ExitStatus> = new Set<ExitStatus>([EXIT.ok, 'SIGTERM', 'SIGINT', 'SIGHUP'])
 
 export interface BrokerEvents {
   notice(notice: SupervisorNotice): void
@@ -110,7 +107,7 @@ export class Supervisor {
     const { clock, logger, timers } = this.#ports
     const fields = { broker: slot.broker.id, status }
     if (status === EXIT.failed) slot.hasFailed = true
-    if (REQUESTED_EXITS.has(status)) {
+    if (isRequestedExit(status)) {
       // A restart would register a decommissioned broker again.
       if (!this.#isStopping) logger.warn('broker was stopped, not restarting it', fields)
     } else if (this.#isStopping) {

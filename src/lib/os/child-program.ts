@@ -1,12 +1,13 @@
 // Runs a Node.js program as a child process, and exchanges messages with it.
 
-import { fork } from 'node:child_process'
+import { fork, type ForkOptions, type SpawnOptions } from 'node:child_process'
 import { readdirSync } from 'node:fs'
 import type { Socket } from 'node:net'
 
 import { noop } from '../base/async.ts'
 import { tryRead } from './disk-error.ts'
 import { lowerPriority } from './priority.ts'
+import { ignoreTerminationSignals } from './process.ts'
 
 /** How much of the child's stderr is kept to explain its exit. */
 const OUTPUT_CHARS_MAX = 2_000
@@ -35,11 +36,14 @@ export function startChildProgram<Out extends object, In>(
   flags: readonly string[],
   events: ChildEvents<In>
 ): ChildProgram<Out> {
-  const child = fork(program, {
+  // `fork` passes its options to `spawn`. Without `windowsHide`, the child of a detached node would open a window.
+  const options: ForkOptions & SpawnOptions = {
     execArgv: [...flags],
     serialization: 'advanced',
-    stdio: ['ignore', 'ignore', 'pipe', 'ipc']
-  })
+    stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
+    windowsHide: true
+  }
+  const child = fork(program, options)
   let output = ''
   let hasExited = false
   const exit = (reason: string) => {
@@ -88,8 +92,7 @@ export function serveParent(title: string, events: ParentEvents): void {
   process.on('disconnect', () => {
     process.exit()
   })
-  // A signal to the whole process group must not end this process while its parent is still shutting down.
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, noop)
+  ignoreTerminationSignals()
 }
 
 export function sendToParent(message: object): void {

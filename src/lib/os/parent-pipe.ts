@@ -1,6 +1,6 @@
-// Lets a node detect that its parent process has exited. The node's stdin is a pipe to which the parent never writes.
-// The kernel closes the pipe regardless of how the parent exits. A node of a temporary cluster removes the cluster's
-// directory when the pipe closes.
+// Lets a node detect that its parent process has exited. The node's stdin is a pipe, which the kernel closes regardless
+// of how the parent exits. A node of a temporary cluster removes the cluster's directory when the pipe closes. The parent
+// writes to the pipe only on Windows, in place of SIGTERM.
 
 import { rmSync } from 'node:fs'
 
@@ -16,15 +16,23 @@ export const PARENT_PIPE_VARIABLE = 'WEIR_PARENT_PIPE'
  */
 export const EPHEMERAL_DIR_VARIABLE = 'WEIR_EPHEMERAL_DIR'
 
+export const STOP_REQUEST = '\u0003'
+
+/** STATUS_CONTROL_C_EXIT, the exit code of a Windows process that was interrupted and had no handler. */
+export const CONTROL_C_EXIT = 0xc000_013a
+
 const REMOVE_TRIES = 50
 const REMOVE_PAUSE_MS = 20
 
-/** Calls `run` when stdin closes. Does not keep this process alive. */
+/** Calls `run` when stdin closes, and handles a stop request like SIGTERM. Does not keep this process alive. */
 export function onParentExit(run: () => void): void {
   const { stdin } = process
   stdin.once('end', run)
   stdin.once('error', run)
-  stdin.resume()
+  stdin.on('data', (bytes: Buffer) => {
+    if (process.platform !== 'win32' || !bytes.includes(STOP_REQUEST)) return
+    if (!process.emit('SIGTERM', 'SIGTERM')) process.exit(CONTROL_C_EXIT)
+  })
   // Pipes have `unref`, but the declared type of stdin does not.
   if ('unref' in stdin) stdin.unref()
 }

@@ -3,6 +3,7 @@
 import { fstatSync, writeFileSync } from 'node:fs'
 
 import { isError } from '../base/realms.ts'
+import { noop } from '../base/async.ts'
 import type { Logger, Ports } from '../ports.ts'
 import { errnoOf } from './disk-error.ts'
 
@@ -28,9 +29,15 @@ export function setExitCode(code: NodeExitCode): void {
 }
 
 /**
- * The signals that stop the process: SIGINT from Ctrl-C, SIGTERM from a supervisor, and SIGHUP from a closed terminal.
+ * The signals that stop the process: SIGINT from Ctrl-C, SIGTERM from a supervisor, SIGHUP from a closed terminal, and
+ * on Windows SIGBREAK from Ctrl-Break or a service wrapper.
  */
-const TERMINATION_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
+export const TERMINATION_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGBREAK'] as const
+
+/** For a helper process. A signal to the whole process group must not stop it while its parent is shutting down. */
+export function ignoreTerminationSignals(): void {
+  for (const signal of TERMINATION_SIGNALS) process.on(signal, noop)
+}
 
 /**
  * Calls `first` for the first termination signal and `again` for each later one. SIGHUP never triggers `again`, because

@@ -1,6 +1,7 @@
 // The entry point of the schema parser process.
 
 import { noop } from '../../base/async.ts'
+import { ignoreTerminationSignals } from '../../os/process.ts'
 import { runWithTimeout, TIMED_OUT } from '../../os/run-with-timeout.ts'
 import { InvalidSchemaError } from '../errors.ts'
 import { loadFormat } from '../load-format.ts'
@@ -45,5 +46,4 @@ process.on('message', (message: ParentMessage) => {
 process.on('disconnect', () => {
   process.exit()
 })
-// A signal to the whole process group must not stop the parser while the broker is still draining.
-for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, noop)
+ignoreTerminationSignals()

@@ -342,6 +342,25 @@ describe('a local cluster @slow', () => {
     }
   })
 
+  it('exits with 1 if a node of `weir up` does not shut down cleanly', async () => {
+    const child = start(['up', '--controllers', '1', '--brokers', '1', '--port', '23700', '--format', 'json'])
+    const [line] = (await once(child.stdout!.setEncoding('utf8').resume(), 'data')) as [string]
+    const { brokers, controllers } = JSON.parse(line) as Up
+    // Without its controller, the broker is still draining when it is killed.
+    process.kill(controllers[0]!.pid, 'SIGSTOP')
+    let output = ''
+    for (const stream of [child.stdout!, child.stderr!]) {
+      stream.on('data', (text: Buffer | string) => {
+        output += String(text)
+      })
+    }
+    child.kill('SIGINT')
+    await until(() => output.includes('draining'))
+    process.kill(brokers[0]!.pid, 'SIGKILL')
+    expect(await once(child, 'close')).to.deep.equal([1, null])
+    expect(output).to.contain('did not shut down cleanly: broker 1 (SIGKILL)')
+  })
+
   it('says how to log in to the console with --secure', async () => {
     const child = start(['up', '--secure', '--controllers', '1', '--brokers', '1', '--port', '23700'], {})
     const closed = once(child, 'close')
