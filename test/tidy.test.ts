@@ -11,6 +11,7 @@ const ROOTS = [
   'controller/main.ts',
   'broker/main.ts',
   'src/cli/bin.ts',
+  'src/cli/main.ts',
   'src/cli/drill-clock/preload.ts',
   'src/cli/drill-member/main.ts',
   'src/client/index.ts',

@@ -12,4 +12,5 @@ if (HEAVY_COMMANDS.has(commandNameOf(process.argv.slice(2)))) {
   const { restartWithFlags } = await import('../lib/os/restart.ts')
   restartWithFlags(NODE_FLAGS)
 }
-await import('./main.ts')
+const { runProcess } = await import('./run-process.ts')
+await runProcess()

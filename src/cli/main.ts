@@ -5,23 +5,6 @@
 // The shell executes line 2, while Node treats it as a comment. `env -S` could also pass the flags, but BusyBox does
 // not support it. The flags are explained in src/lib/node/flags.ts.
 
-import * as modules from 'node:module'
-import { exit as exitProcess } from 'node:process'
+import { runProcess } from './run-process.ts'
 
-import { whenStderrFlushed } from '../lib/os/error-output.ts'
-import { readArguments } from '../lib/os/process.ts'
-import { commandsFor } from './command-list.ts'
-import { CommandLine } from './command-run.ts'
-import { processIo } from './process-io.ts'
-import { runCli } from './run-command-line.ts'
-
-// On Node.js 22.8 and later, cache the compiled code of subsequently loaded modules in the temporary directory.
-const { enableCompileCache } = modules as { readonly enableCompileCache?: () => unknown }
-enableCompileCache?.()
-const args = readArguments()
-const code = await runCli(await commandsFor(args), args, new CommandLine(processIo()))
-// `weir broker` and `weir controller` keep running. All other commands exit here, even if they left handles open.
-if (code !== undefined) {
-  await whenStderrFlushed()
-  exitProcess(code)
-}
+await runProcess()

@@ -4,6 +4,8 @@
 //   --install    first installs the dependencies, if they are missing or older than the lock file
 //   --commonjs   also writes the CommonJS copy, which only the package needs
 
+/// <reference types="node" />
+
 import { spawnSync } from 'node:child_process'
 import { chmodSync, existsSync, readdirSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
@@ -13,6 +15,7 @@ import { parseArgs } from 'node:util'
 const SOURCE_DIRS = ['src', 'controller', 'broker', 'test']
 const EXECUTABLES = ['dist/src/cli/main.js', 'dist/src/cli/bin.js']
 
+/** @param {readonly string[]} args */
 function runScript(...args) {
   const { status, error } = spawnSync(process.execPath, args, { stdio: 'inherit' })
   if (error !== undefined) throw error
@@ -22,13 +25,19 @@ function runScript(...args) {
 function installDependencies() {
   const installed = statSync('node_modules/.package-lock.json', { throwIfNoEntry: false })
   if (installed !== undefined && installed.mtimeMs >= statSync('package-lock.json').mtimeMs) return
-  runScript(process.env.npm_execpath, 'ci', '--no-audit', '--no-fund')
+  const npm = process.env.npm_execpath
+  if (npm === undefined) throw new Error('--install works only in a script that npm runs')
+  runScript(npm, 'ci', '--no-audit', '--no-fund')
 }
 
-/** Removes the output of deleted sources, so that no stale test runs and no stale module is packed. */
+/**
+ * Removes the output of deleted sources, so that no stale test runs and no stale module is packed.
+ *
+ * @param {string} dir
+ */
 function removeStaleOutput(dir) {
   if (!existsSync(join('dist', dir))) return
-  for (const name of readdirSync(join('dist', dir), { recursive: true })) {
+  for (const name of readdirSync(join('dist', dir), { recursive: true, encoding: 'utf8' })) {
     const module = join(dir, name.replace(/\.js$/, ''))
     if (!name.endsWith('.js') || existsSync(`${module}.ts`)) continue
     for (const extension of ['.js', '.js.map', '.d.ts']) rmSync(join('dist', module + extension), { force: true })

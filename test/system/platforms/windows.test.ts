@@ -5,6 +5,7 @@ import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 
 import { fixedPorts, freePorts } from '../../../src/cli/local/local-ports.ts'
+import { connect } from '../../../src/client/index.ts'
 import { retry } from '../../../src/lib/base/retry.ts'
 import { LOG_FILE_BYTES } from '../../../src/lib/os/error-output.ts'
 import { scratch } from '../../support/scratch.ts'
@@ -163,6 +164,24 @@ describe('Windows, under Wine', () => {
       expect(readdirSync(wine.onDrive(dir))).to.not.deep.equal([])
     })
   }
+
+  it('keeps topics whose names Windows folds or reserves across a restart @slow', async () => {
+    const base = await freeBasePort()
+    const topics = ['Orders', 'orders', 'aux.x']
+    const first = await up(base, ...ONE_EACH, '--data', 'names')
+    const writer = await connect({ bootstrap: [first.bootstrap] })
+    for (const topic of topics) {
+      await writer.admin.createTopic({ name: topic, partitions: 1 })
+      await writer.producer().send({ topic, value: topic })
+    }
+    await writer.close()
+    await stop(first.process)
+    const second = await up(base, ...ONE_EACH, '--data', 'names')
+    for (const topic of topics) {
+      expect(await second.run(`weir consume ${topic} --from start --until end`)).to.equal(`${topic}\n`)
+    }
+    await stop(second.process)
+  })
 
   it('shuts down a controller and the brokers of --processes cleanly @slow', async () => {
     const [ports] = (await freePorts({ controllers: 1, brokers: 0 })).controllers
