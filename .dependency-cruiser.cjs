@@ -13,6 +13,7 @@ const upperClient = '^src/client/(admin|diagnosis|search)/'
 const schemaTerms = 'src/lib/schema/(types|limits)[.]ts$'
 /** The SDK's consumers, which a broker runs on behalf of subscribers. */
 const consumer = 'src/client/(cluster|consumer|group)/'
+const addOns = 'src/lib/os/native-package[.]ts$'
 const checksum = 'src/lib/records/crc32c[.]ts$'
 
 /** Creates a rule that files under `from` import no production code except from `from` and `to`. */
@@ -59,7 +60,7 @@ const BUILTIN_IMPORTERS = {
   zlib: ['src/lib/records/(compression|scratch/gzip)[.]ts$'],
   // Used to load large, rarely needed packages lazily.
   module: [
-    'src/lib/records/(native|zstd)-package[.]ts$',
+    'src/lib/records/zstd-package[.]ts$',
     'src/lib/config/config-file[.]ts$',
     'broker/wiring/topic-pattern[.]ts$'
   ]
@@ -128,7 +129,7 @@ module.exports = {
     only('src/lib/time/', ports, 'src/lib/base/'),
     only('src/lib/observe/', ports, sockets, 'src/lib/base/'),
     only('src/lib/config/', ports, 'src/lib/(base|metadata)/'),
-    only('src/lib/records/', 'src/lib/base/'),
+    only('src/lib/records/', addOns, 'src/lib/base/'),
     only('src/lib/storage/', ports, 'src/lib/(base|records)/'),
     only('src/lib/archive/', ports, 'src/lib/(base|metadata|records|storage)/'),
     only('src/lib/metadata/', 'src/lib/base/'),

@@ -5,6 +5,7 @@ import { kafkaListeners, type SecurityProtocol } from '../../src/lib/config/kafk
 import { valueOf } from '../../src/lib/base/error-code.ts'
 import type { MemoryBudget } from '../../src/lib/base/memory/memory-budget.ts'
 import { BROKER_KEYS, type BrokerConfig } from '../../src/lib/config/keys.ts'
+import { findMissingAddOns } from '../../src/lib/os/native-package.ts'
 import { unary, type Handler, type Listener, type Ports, type TlsMode } from '../../src/lib/ports.ts'
 import type { PingRequest, ReplicaRequest } from '../../src/lib/rpc/messages.ts'
 import { methods } from '../../src/lib/rpc/protos.ts'
@@ -294,6 +295,7 @@ function createClientHandlers(
       replicas,
       coordinators: runtimes,
       controllers,
+      findMissingAddOns,
       countStrays: () => backends.logs.strays.count(timers),
       kafka,
       remote: backends.remote,

@@ -7,7 +7,7 @@ import type { TableBudget } from '../../../src/lib/base/memory/table-budget.ts'
 import { isStalled, STALL_MS } from '../../../src/lib/base/stall.ts'
 import { OWN_RELEASE } from '../../../src/lib/metadata/feature-level.ts'
 import type { Handler } from '../../../src/lib/ports.ts'
-import type { BucketStatus, DescribeNodeResponse, NodeEndpoint } from '../../../src/lib/rpc/messages.ts'
+import type { BucketStatus, DescribeNodeResponse, MissingAddOn, NodeEndpoint } from '../../../src/lib/rpc/messages.ts'
 import { methods } from '../../../src/lib/rpc/protos.ts'
 import type { BrokerReadiness } from '../../cluster/broker-readiness.ts'
 import type { MetadataLoader } from '../../cluster/metadata-loader.ts'
@@ -33,13 +33,14 @@ export interface NodeServiceDependencies {
   readonly kafka: { readonly reachedLimit: string | undefined }
   readonly remote: { status(): BucketStatus | undefined }
   readonly countStrays: () => Promise<number>
+  readonly findMissingAddOns: () => readonly MissingAddOn[]
   readonly coordinators: readonly CoordinatorShardCounter[]
   readonly controllers: () => readonly NodeEndpoint[]
 }
 
 export function nodeService(deps: NodeServiceDependencies): readonly Handler[] {
   return [
-    authorizedUnary(deps.access, methods.node.describeNode, async (_request, { principal }) => {
+    authorizedUnary(deps.access, methods.node.describeNode, async ({ checkAddOns }, { principal }) => {
       const strayReplicas = await deps.countStrays()
       const topics = deps.holds.describe(principal)
       const tables = deps.tables.describeFull((action, name) => deps.access.isAuthorized(principal, action, name))
@@ -47,7 +48,8 @@ export function nodeService(deps: NodeServiceDependencies): readonly Handler[] {
         ...describeNode(deps),
         ...(tables.length > 0 && { fullTables: { tables } }),
         ...(topics.length > 0 && { held: { topics } }),
-        ...(strayReplicas > 0 && { strayReplicas })
+        ...(strayReplicas > 0 && { strayReplicas }),
+        ...(checkAddOns === true && { missingAddOns: { addOns: deps.findMissingAddOns() } })
       }
     })
   ]

@@ -5,6 +5,7 @@ import { RELEASE_VERSION, versionText } from '../../lib/base/release.ts'
 import { nodeVersions } from '../admin/upgrade-status.ts'
 import { classify } from '../findings/catalog.ts'
 import type { DoctorReport } from '../types.ts'
+import { assessAddOns } from './add-on-assessment.ts'
 import { assessBucket } from './bucket-assessment.ts'
 import type { SetupObservation } from './doctor-observer.ts'
 import { assessEndpoints, replyOf } from './endpoint-assessment.ts'
@@ -30,7 +31,8 @@ export function assessSetup(observation: SetupObservation): DoctorReport {
     assessHealthReport,
     assessBucket,
     assessMirrors,
-    assessSettings
+    assessSettings,
+    assessAddOns
   ].map((assess): Assessment => assess(observation))
   const findings = parts.flatMap((part) => part.findings)
   const having = (severity: string) => findings.filter((finding) => finding.severity === severity).length

@@ -7,7 +7,8 @@ import { readListeners } from '../../lib/base/listeners.ts'
 import { getOrCreate } from '../../lib/base/maps.ts'
 import { clientCertificates, type Certificates } from '../../lib/os/certificates.ts'
 import { probeEndpoint, type EndpointProbe, type Protocol } from '../../lib/os/endpoint-probe.ts'
-import type { BrokerAddress, ConfigValue } from '../../lib/rpc/messages.ts'
+import { findMissingAddOns } from '../../lib/os/native-package.ts'
+import type { BrokerAddress, ConfigValue, MissingAddOn } from '../../lib/rpc/messages.ts'
 import { methods } from '../../lib/rpc/protos.ts'
 import { errorOf } from '../../lib/rpc/status-codec.ts'
 import { NO_TOPIC, type ClusterClient } from '../cluster/cluster-client.ts'
@@ -85,6 +86,8 @@ export interface SetupObservation {
   readonly topics: readonly (TopicListing & { readonly settings: Settings })[]
   readonly bucket?: BucketObservation | undefined
   readonly mirrors?: readonly MirrorStatus[]
+  /** An entry without `broker` is this client's. */
+  readonly missingAddOns: readonly (MissingAddOn & { readonly broker?: number })[]
   readonly skipped: readonly SkippedCheck[]
 }
 
@@ -133,7 +136,7 @@ export class SetupObserver {
       this.#checks.skip('the Kafka and HTTP addresses, versions and settings', reason)
     }
     const running = cluster?.brokers.filter(({ state }) => state === 'active' || state === 'draining') ?? []
-    const [bucket, mirrors, others, controllers, brokerSettings, topics] = await Promise.all([
+    const [bucket, mirrors, others, controllers, brokerSettings, topics, addOns] = await Promise.all([
       observeBucket(this.#checks, this.#admin, health, { shouldProbe: true }),
       observeMirrors(this.#checks, this.#admin, cluster),
       Promise.all(running.flatMap((broker) => this.#examineListeners(broker))),
@@ -143,7 +146,8 @@ export class SetupObserver {
         )
       ),
       this.#readBrokerSettings(running),
-      cluster === undefined ? [] : this.#readTopics()
+      cluster === undefined ? [] : this.#readTopics(),
+      Promise.all(running.map((broker) => this.#askForMissingAddOns(broker)))
     ])
     const unadvertised = first.filter(({ address }) => !brokers.some((broker) => broker.address === address))
     return {
@@ -156,6 +160,7 @@ export class SetupObserver {
       topics,
       bucket,
       mirrors,
+      missingAddOns: [...findMissingAddOns(), ...addOns.flat()],
       skipped: this.#checks.skipped
     }
   }
@@ -231,6 +236,14 @@ export class SetupObserver {
     )
     const listed = brokers.map((broker) => ({ ...broker, rack: '', fenced: false }))
     return { kind: 'controller', id, clusterId: join?.clusterId, brokers: listed }
+  }
+
+  /** A broker that does not respond is reported by the checks of its address. */
+  async #askForMissingAddOns({ address, id }: BrokerDescription): Promise<SetupObservation['missingAddOns']> {
+    const asked = this.#client.callAt(address, methods.node.describeNode, { checkAddOns: true }, ADDRESS_TIMEOUT_MS)
+    const node = await this.#checks.settle(asked, ADDRESS_TIMEOUT_MS)
+    if (node instanceof WeirError) return []
+    return node.missingAddOns?.addOns.map((addOn) => ({ ...addOn, broker: id })) ?? []
   }
 
   // ---- settings ---------------------------------------------------------------------------------------------

@@ -372,7 +372,12 @@ export const SETTING_FINDINGS = {
   'no-disk-reserve': { category: 'setting', severity: 'warning', meaning: 'A broker reserves no free disk space' },
   'allow-everyone': { category: 'setting', severity: 'warning', meaning: 'Resources without ACLs are open to all' },
   'console-exposed': { severity: 'warning', meaning: 'The console is reachable from other machines without a login' },
-  'single-controller': { category: 'setting', severity: 'info', meaning: 'The cluster has only one controller' }
+  'single-controller': { category: 'setting', severity: 'info', meaning: 'The cluster has only one controller' },
+  'add-on-missing': {
+    severity: 'info',
+    meaning:
+      'The client or a broker runs without a [native add-on](reference/platforms.md#native-add-ons), which is slower'
+  }
 } satisfies Record<string, Entry>
 
 export const DIAGNOSIS_FINDINGS = {

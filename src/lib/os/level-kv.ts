@@ -19,7 +19,10 @@ type Database = Level<Uint8Array, Uint8Array> & {
 /** Opens a store. Rejects with DiskError, whose code is EBUSY if any process already has the store open. */
 export const levelStore: OpenKeyValueStore = async (path) => {
   // The add-on is loaded here, because a cluster in memory must start without it.
-  const level = await import('level')
+  const level = await import('level').catch((cause: unknown) => {
+    const problem = `cannot load LevelDB, which is required to store data on disk: ${String(cause).split('\n')[0]}`
+    throw new Error(`${problem}; run \`npm rebuild classic-level\` on this machine`, { cause })
+  })
   // Compression is disabled, so that table files can be verified without a decompressor.
   const database = new level.Level<Uint8Array, Uint8Array>(path, {
     keyEncoding: 'view',

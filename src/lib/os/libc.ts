@@ -1,8 +1,9 @@
 // Calls the C library through the optional package koffi, for system calls that Node.js has no API for.
 
-import Module from 'node:module'
 import type { Socket } from 'node:net'
-import { types } from 'node:util'
+
+import { isError } from '../base/realms.ts'
+import { loadNativePackage } from './native-package.ts'
 
 const LIBRARIES: Partial<Record<NodeJS.Platform, string>> = { linux: 'libc.so.6', darwin: 'libSystem.B.dylib' }
 
@@ -27,13 +28,13 @@ function load<Name extends string>(declarations: Readonly<Record<Name, string>>)
   const name = LIBRARIES[process.platform]
   if (name === undefined) return undefined
   try {
-    // In a CommonJS bundle, `import.meta` is empty.
-    const library = (Module.createRequire(import.meta.url ?? __filename)('koffi') as Koffi).load(name)
+    const library = (loadNativePackage('koffi') as Koffi | undefined)?.load(name)
+    if (library === undefined) return undefined
     const entries = Object.entries<string>(declarations).map(([key, text]) => [key, library.func(text)])
     return Object.fromEntries(entries) as NativeFunctions<Name>
   } catch (error) {
-    // The package is not installed, or has no binary for this machine. `instanceof` fails under Jest.
-    if (!types.isNativeError(error)) throw error
+    // The library or one of its functions is missing.
+    if (!isError(error)) throw error
     return undefined
   }
 }

@@ -3,7 +3,7 @@
 
 import { bufferOf } from '../base/bytes.ts'
 import { lazy } from '../base/lazy.ts'
-import { loadNativePackage } from './native-package.ts'
+import { loadNativePackage } from '../os/native-package.ts'
 import { loadNativeZstd, type ZstdCompress } from './native-zstd.ts'
 import { compressLz4, decompressLz4 } from './portable/lz4.ts'
 import { compressSnappy, decompressSnappy } from './portable/snappy.ts'

@@ -3,7 +3,7 @@
 import type * as Crc32 from '@node-rs/crc32'
 
 import { readUint32, writeInt32 } from '../base/int64.ts'
-import { loadNativePackage } from './native-package.ts'
+import { loadNativePackage } from '../os/native-package.ts'
 import { portableCrc32c } from './portable/crc32c.ts'
 
 export const CRC_BYTES = 4

@@ -1,9 +1,8 @@
 // Compresses with native zstd through the optional package koffi. The library is the one in the Node.js executable
 // (22.15 and later), or else the one that Linux distributions include.
 
-import { types } from 'node:util'
-
-import { loadNativePackage } from './native-package.ts'
+import { isError } from '../base/realms.ts'
+import { loadNativePackage } from '../os/native-package.ts'
 import { SCRATCH_BYTES, scratchBuffer } from './scratch/scratch-buffer.ts'
 
 export type ZstdCompress = (bytes: Uint8Array, level: number) => Uint8Array
@@ -39,8 +38,8 @@ function loadFrom(name: string | null): ZstdCompress | undefined {
       return output.slice(0, size)
     }
   } catch (error) {
-    // The library or its functions are missing, or koffi has no binary for this machine. `instanceof` fails under Jest.
-    if (!types.isNativeError(error)) throw error
+    // The library or its functions are missing.
+    if (!isError(error)) throw error
     return undefined
   }
 }

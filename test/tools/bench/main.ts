@@ -10,6 +10,7 @@ import { cpus, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
+import { addOnsRow } from './add-on-rows.ts'
 import { backlogRow } from './backlog-rows.ts'
 import { balanceRow } from './balance-rows.ts'
 import { compactionRow } from './compaction-rows.ts'
@@ -68,6 +69,7 @@ const ROWS: Readonly<Record<string, Row>> = {
   'console-search': consoleSearchRow,
   'console-pages': consolePagesRow,
   soak: soakRow,
+  'add-ons': addOnsRow,
   growth: growthRow,
   'large-log': largeLogRow
 }
@@ -76,6 +78,7 @@ const ROWS: Readonly<Record<string, Row>> = {
  * compiler, and `large-log` 41 GB of disk.
  */
 const ON_REQUEST = new Set([
+  'add-ons',
   'bullmq',
   'console-cpu',
   'console-pages',

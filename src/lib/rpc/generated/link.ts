@@ -191,6 +191,8 @@ import type { MarkJobTopicRequest as _weir_v1_MarkJobTopicRequest, MarkJobTopicR
 import type { MarkJobTopicResponse as _weir_v1_MarkJobTopicResponse, MarkJobTopicResponse__Output as _weir_v1_MarkJobTopicResponse__Output } from './weir/v1/MarkJobTopicResponse.ts';
 import type { MarkPartitionChange as _weir_v1_MarkPartitionChange, MarkPartitionChange__Output as _weir_v1_MarkPartitionChange__Output } from './weir/v1/MarkPartitionChange.ts';
 import type { MirrorSettingsPatch as _weir_v1_MirrorSettingsPatch, MirrorSettingsPatch__Output as _weir_v1_MirrorSettingsPatch__Output } from './weir/v1/MirrorSettingsPatch.ts';
+import type { MissingAddOn as _weir_v1_MissingAddOn, MissingAddOn__Output as _weir_v1_MissingAddOn__Output } from './weir/v1/MissingAddOn.ts';
+import type { MissingAddOns as _weir_v1_MissingAddOns, MissingAddOns__Output as _weir_v1_MissingAddOns__Output } from './weir/v1/MissingAddOns.ts';
 import type { MissingRecords as _weir_v1_MissingRecords, MissingRecords__Output as _weir_v1_MissingRecords__Output } from './weir/v1/MissingRecords.ts';
 import type { MoveListing as _weir_v1_MoveListing, MoveListing__Output as _weir_v1_MoveListing__Output } from './weir/v1/MoveListing.ts';
 import type { MovePartitionsRequest as _weir_v1_MovePartitionsRequest, MovePartitionsRequest__Output as _weir_v1_MovePartitionsRequest__Output } from './weir/v1/MovePartitionsRequest.ts';
@@ -515,6 +517,8 @@ export interface ProtoGrpcType {
       MarkJobTopicResponse: MessageTypeDefinition<_weir_v1_MarkJobTopicResponse, _weir_v1_MarkJobTopicResponse__Output>
       MarkPartitionChange: MessageTypeDefinition<_weir_v1_MarkPartitionChange, _weir_v1_MarkPartitionChange__Output>
       MirrorSettingsPatch: MessageTypeDefinition<_weir_v1_MirrorSettingsPatch, _weir_v1_MirrorSettingsPatch__Output>
+      MissingAddOn: MessageTypeDefinition<_weir_v1_MissingAddOn, _weir_v1_MissingAddOn__Output>
+      MissingAddOns: MessageTypeDefinition<_weir_v1_MissingAddOns, _weir_v1_MissingAddOns__Output>
       MissingRecords: MessageTypeDefinition<_weir_v1_MissingRecords, _weir_v1_MissingRecords__Output>
       MoveListing: MessageTypeDefinition<_weir_v1_MoveListing, _weir_v1_MoveListing__Output>
       MovePartitionsRequest: MessageTypeDefinition<_weir_v1_MovePartitionsRequest, _weir_v1_MovePartitionsRequest__Output>

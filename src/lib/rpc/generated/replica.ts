@@ -127,6 +127,8 @@ import type { LogChange as _weir_v1_LogChange, LogChange__Output as _weir_v1_Log
 import type { MarkerResult as _weir_v1_MarkerResult, MarkerResult__Output as _weir_v1_MarkerResult__Output } from './weir/v1/MarkerResult.ts';
 import type { MirroredGroupOffset as _weir_v1_MirroredGroupOffset, MirroredGroupOffset__Output as _weir_v1_MirroredGroupOffset__Output } from './weir/v1/MirroredGroupOffset.ts';
 import type { MirroredGroupTopic as _weir_v1_MirroredGroupTopic, MirroredGroupTopic__Output as _weir_v1_MirroredGroupTopic__Output } from './weir/v1/MirroredGroupTopic.ts';
+import type { MissingAddOn as _weir_v1_MissingAddOn, MissingAddOn__Output as _weir_v1_MissingAddOn__Output } from './weir/v1/MissingAddOn.ts';
+import type { MissingAddOns as _weir_v1_MissingAddOns, MissingAddOns__Output as _weir_v1_MissingAddOns__Output } from './weir/v1/MissingAddOns.ts';
 import type { NodeClient as _weir_v1_NodeClient, NodeDefinition as _weir_v1_NodeDefinition } from './weir/v1/Node.ts';
 import type { NodeEndpoint as _weir_v1_NodeEndpoint, NodeEndpoint__Output as _weir_v1_NodeEndpoint__Output } from './weir/v1/NodeEndpoint.ts';
 import type { OffsetToCommit as _weir_v1_OffsetToCommit, OffsetToCommit__Output as _weir_v1_OffsetToCommit__Output } from './weir/v1/OffsetToCommit.ts';
@@ -353,6 +355,8 @@ export interface ProtoGrpcType {
       MarkerResult: MessageTypeDefinition<_weir_v1_MarkerResult, _weir_v1_MarkerResult__Output>
       MirroredGroupOffset: MessageTypeDefinition<_weir_v1_MirroredGroupOffset, _weir_v1_MirroredGroupOffset__Output>
       MirroredGroupTopic: MessageTypeDefinition<_weir_v1_MirroredGroupTopic, _weir_v1_MirroredGroupTopic__Output>
+      MissingAddOn: MessageTypeDefinition<_weir_v1_MissingAddOn, _weir_v1_MissingAddOn__Output>
+      MissingAddOns: MessageTypeDefinition<_weir_v1_MissingAddOns, _weir_v1_MissingAddOns__Output>
       Node: SubtypeConstructor<typeof grpc.Client, _weir_v1_NodeClient> & { service: _weir_v1_NodeDefinition }
       NodeEndpoint: MessageTypeDefinition<_weir_v1_NodeEndpoint, _weir_v1_NodeEndpoint__Output>
       OffsetToCommit: MessageTypeDefinition<_weir_v1_OffsetToCommit, _weir_v1_OffsetToCommit__Output>

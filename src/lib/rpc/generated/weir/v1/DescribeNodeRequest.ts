@@ -2,7 +2,11 @@
 
 
 export interface DescribeNodeRequest {
+  'checkAddOns'?: (boolean);
+  '_checkAddOns'?: "checkAddOns";
 }
 
 export interface DescribeNodeRequest__Output {
+  'checkAddOns'?: (boolean);
+  '_checkAddOns'?: "checkAddOns";
 }

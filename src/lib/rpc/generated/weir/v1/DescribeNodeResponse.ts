@@ -6,6 +6,7 @@ import type { BrokerUsage as _weir_v1_BrokerUsage, BrokerUsage__Output as _weir_
 import type { BucketStatus as _weir_v1_BucketStatus, BucketStatus__Output as _weir_v1_BucketStatus__Output } from '../../weir/v1/BucketStatus.ts';
 import type { HeldTopics as _weir_v1_HeldTopics, HeldTopics__Output as _weir_v1_HeldTopics__Output } from '../../weir/v1/HeldTopics.ts';
 import type { FullTables as _weir_v1_FullTables, FullTables__Output as _weir_v1_FullTables__Output } from '../../weir/v1/FullTables.ts';
+import type { MissingAddOns as _weir_v1_MissingAddOns, MissingAddOns__Output as _weir_v1_MissingAddOns__Output } from '../../weir/v1/MissingAddOns.ts';
 
 export interface DescribeNodeResponse {
   'kind'?: (string);
@@ -27,6 +28,7 @@ export interface DescribeNodeResponse {
   'bucket'?: (_weir_v1_BucketStatus | null);
   'held'?: (_weir_v1_HeldTopics | null);
   'fullTables'?: (_weir_v1_FullTables | null);
+  'missingAddOns'?: (_weir_v1_MissingAddOns | null);
   '_version'?: "version";
   '_maxFeatureLevel'?: "maxFeatureLevel";
   '_join'?: "join";
@@ -36,6 +38,7 @@ export interface DescribeNodeResponse {
   '_bucket'?: "bucket";
   '_held'?: "held";
   '_fullTables'?: "fullTables";
+  '_missingAddOns'?: "missingAddOns";
 }
 
 export interface DescribeNodeResponse__Output {
@@ -58,6 +61,7 @@ export interface DescribeNodeResponse__Output {
   'bucket'?: (_weir_v1_BucketStatus__Output | null);
   'held'?: (_weir_v1_HeldTopics__Output | null);
   'fullTables'?: (_weir_v1_FullTables__Output | null);
+  'missingAddOns'?: (_weir_v1_MissingAddOns__Output | null);
   '_version'?: "version";
   '_maxFeatureLevel'?: "maxFeatureLevel";
   '_join'?: "join";
@@ -67,4 +71,5 @@ export interface DescribeNodeResponse__Output {
   '_bucket'?: "bucket";
   '_held'?: "held";
   '_fullTables'?: "fullTables";
+  '_missingAddOns'?: "missingAddOns";
 }
