@@ -6,7 +6,8 @@ const ports = 'src/lib/(ports|error-boundary)[.]ts$'
 const keys =
   'src/lib/config/(keys|admin-keys|(admin|describe)-resources|resolver|(group|live)-config|worker-queue-lookup|broker-files|(level-one|deletion|mirrored)-settings)[.]ts$'
 /** The modules needed to open plain and TLS sockets. */
-const sockets = 'src/lib/os/(sockets|socket-(guard|reads|writes)|certificates|certificate-identity|tls-server)[.]ts$'
+const sockets =
+  'src/lib/os/(sockets|socket-(guard|mocks|reads|writes)|certificates|certificate-identity|tls-server)[.]ts$'
 /** The layers of the SDK above the data client. They load on demand. */
 const upperClient = '^src/client/(admin|diagnosis|search)/'
 /** The schema registry's terms and limits. They import nothing, so every layer may import them. */

@@ -27,7 +27,10 @@ const ROOTS = [
   'src/web/console/ui/main.tsx',
   // The entry points of the bundles.
   'controller/program.ts',
-  'broker/program.ts'
+  'broker/program.ts',
+  // The build substitutes these in the package.
+  'src/lib/os/real-globals.ts',
+  'src/testing/bundled-servers.ts'
 ]
 const IS_TEST_ROOT = /^test\/(.*\.test|.*\/main)\.ts$/
 
@@ -41,6 +44,11 @@ const IN_PRODUCTION: readonly (readonly [what: string, pattern: RegExp, exemptFi
   // The spaces distinguish a shift operator from the `>>` that closes nested type arguments.
   ['a 32-bit shift of an offset', /[oO]ffset\)? (>>>?|<<)=?( |$)/],
   ['markup from a string', /dangerouslySetInnerHTML/],
+  [
+    'timers that the build cannot protect from fakes (use the globals)',
+    /from 'node:timers/,
+    /^src\/(cli|tools)\/|^src\/lib\/os\/(real-globals|scheduler-timers)\.ts$/
+  ],
   [
     'an error test that fails across realms (use isError)',
     /\binstanceof (Aggregate|Eval|Range|Reference|Syntax|Type|URI)?Error\b(?!`)/,
@@ -229,6 +237,7 @@ describe('tidy self-test', () => {
     ['an error test that fails across realms (use isError)', 'if (error instanceof RangeError) return'],
     ['a backoff without backoffMs', 'waitMs = Math.min(2 * waitMs, MAX_MS)'],
     ['a stored checksum without seal or isSealed', 'writeInt32(bytes, crc32c(body), 0)'],
+    ['timers that the build cannot protect from fakes (use the globals)', "import { setTimeout } from 'node:timers'"],
     ['a bigint', 'const x = 1n'],
     ['a connection without a recipient (use dialNode)', 'this.#deps.network.dial(address)']
   ]

@@ -6,11 +6,13 @@ import { WeirError, weirError } from '../lib/base/error-code.ts'
 import { applyRule, INTEGER, required, STRING } from '../client/arguments/argument-rules.ts'
 import { connect, type NewTopic, type Weir } from '../client/index.ts'
 import { PortReservations } from '../lib/os/port-reservations.ts'
+import { readEnv } from '../lib/os/process.ts'
 import { systemClock, systemRandom, systemTimers } from '../lib/os/system.ts'
+import { adoptError } from './adopt-error.ts'
 import { checkClusterOptions, NODES_DEFAULT, type ClusterOptions } from './cluster-options.ts'
 import { warnWhenIdle } from './idle-warning.ts'
-import { storedClusterId } from './stored-cluster-id.ts'
-import { TestNode, type SharedClusterState } from './test-node.ts'
+import { saveCompiledCode, storedClusterId, TestNode as ServerNode } from './servers.ts'
+import type { SharedClusterState, TestNode } from './test-node.ts'
 // Load the whole SDK now, so that no test waits for an import or depends on which test ran first.
 import '../client/preload.ts'
 
@@ -66,11 +68,13 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Cluste
     clusterId: stored ?? `test-${systemRandom().id().slice(0, 12)}`,
     options,
     nodes: [],
-    used: true
+    used: true,
+    caller: { adoptError, readEnv }
   }
   for (let id = 1; id <= (options.controllers ?? NODES_DEFAULT); id++)
-    shared.nodes.push(new TestNode('controller', id, shared))
-  for (let id = 1; id <= (options.brokers ?? NODES_DEFAULT); id++) shared.nodes.push(new TestNode('broker', id, shared))
+    shared.nodes.push(new ServerNode('controller', id, shared))
+  for (let id = 1; id <= (options.brokers ?? NODES_DEFAULT); id++)
+    shared.nodes.push(new ServerNode('broker', id, shared))
   const cancelIdleWarning = warnWhenIdle(() => {
     const { used } = shared
     shared.used = false
@@ -79,7 +83,10 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Cluste
   const cluster = new RunningCluster(shared, cancelIdleWarning)
   try {
     await cluster.reservePorts()
-    await Promise.all(shared.nodes.map((node) => node.start()))
+    const starts = shared.nodes.map((node) => node.start())
+    // After a failure, the other nodes must finish starting before `close` can stop them.
+    await Promise.allSettled(starts)
+    await Promise.all(starts)
     await cluster.ready()
     await cluster.createTopics(options.topics ?? [])
     return cluster
@@ -136,7 +143,7 @@ class RunningCluster implements Cluster {
     const { nodes } = this.#shared
     const address = await this.#reserveAddress()
     const id = nodes.filter(({ kind }) => kind === 'controller').length + 1
-    const node = new TestNode('controller', id, this.#shared, this.controllers)
+    const node = new ServerNode('controller', id, this.#shared, this.controllers)
     node.address = address
     nodes.push(node)
     await node.start()
@@ -281,7 +288,7 @@ class RunningCluster implements Cluster {
     await Promise.all(
       [...this.brokers, ...this.#shared.nodes.filter(({ kind }) => kind === 'controller')].map((node) => node.kill())
     )
-    await this.#ports.release()
+    await Promise.all([this.#ports.release(), saveCompiledCode()])
   }
 
   [Symbol.asyncDispose](): Promise<void> {

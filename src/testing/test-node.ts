@@ -19,7 +19,6 @@ import { findLocalHost } from '../lib/os/local-host.ts'
 import { nodeDisk } from '../lib/os/node-disk.ts'
 import { openObjectStore } from '../lib/os/object-store/threaded-store.ts'
 import { openSchemaParser } from '../lib/schema/parser/parser-process.ts'
-import { readEnv } from '../lib/os/process.ts'
 import { systemClock, systemRandom, systemTimers } from '../lib/os/system.ts'
 import { systemTcp } from '../lib/os/tcp.ts'
 import type { Disk, OpenKeyValueStore, Ports } from '../lib/ports.ts'
@@ -43,6 +42,11 @@ export interface SharedClusterState {
   readonly nodes: TestNode[]
   /** Set to true whenever any node receives a client request. */
   used: boolean
+  /** Functions of the test's realm, which under Jest has its own error classes and environment variables. */
+  readonly caller: {
+    adoptError(error: unknown): unknown
+    readEnv(): Readonly<Record<string, string | undefined>>
+  }
 }
 
 /** The storage of a node, which survives restarts. */
@@ -125,7 +129,15 @@ export class TestNode {
   }
 
   /** Starts the node unless it is running. Rejects with the server's error if it fails to start. */
-  async start(): Promise<void> {
+  start(): Promise<void> {
+    return this.#start().catch(this.#rethrow)
+  }
+
+  readonly #rethrow = (error: unknown): never => {
+    throw this.#shared.caller.adoptError(error)
+  }
+
+  async #start(): Promise<void> {
     if (this.#state === 'running') return
     this.#failure = undefined
     const program = this.#loadProgram()
@@ -138,7 +150,7 @@ export class TestNode {
     const clock = systemClock()
     const tls = nodeTls(program.config, { clock, logger })
     const metrics = createMetrics()
-    const onInternalError = internalErrorReporter({ clock, logger, metrics }, readEnv())
+    const onInternalError = internalErrorReporter({ clock, logger, metrics }, this.#shared.caller.readEnv())
     const control = nodePorts(
       {
         clock,
@@ -259,11 +271,8 @@ export class TestNode {
   async powerLoss(): Promise<void> {
     const { losePower } = this.#storage
     if (losePower === undefined) {
-      throw weirError(
-        'INVALID_REQUEST',
-        'power loss can be simulated only in an in-memory cluster',
-        'start the cluster without `directory`'
-      )
+      const message = 'power loss can be simulated only in an in-memory cluster'
+      return this.#rethrow(weirError('INVALID_REQUEST', message, 'start the cluster without `directory`'))
     }
     await this.kill()
     losePower()
@@ -273,7 +282,7 @@ export class TestNode {
   async stop(): Promise<void> {
     const incarnation = this.#incarnation
     if (incarnation === undefined) return
-    await Promise.all([incarnation.server.close(), this.#closeHttp()])
+    await Promise.all([incarnation.server.close(), this.#closeHttp()]).catch(this.#rethrow)
     this.#incarnation = undefined
     this.#state = 'stopped'
     await this.#crash(incarnation.control)

@@ -1,9 +1,11 @@
 // Copies the arguments of a deferred call. Unlike `structuredClone`, it keeps callbacks, signals and prototypes.
 
+import { isInstance } from '../../lib/base/realms.ts'
+
 export function snapshot<T>(value: T, copies = new Map<unknown, unknown>()): T {
   if (copies.has(value)) return copies.get(value) as T
-  if (value instanceof Uint8Array) return Uint8Array.prototype.slice.call(value) as T
-  if (value instanceof Set) return new Set(value) as T
+  if (isInstance(value, Uint8Array)) return Uint8Array.prototype.slice.call(value) as T
+  if (isInstance(value, Set)) return new Set(value) as T
   if (!Array.isArray(value) && !isData(value)) return value
   const copy = (Array.isArray(value) ? [] : Object.create(Object.getPrototypeOf(value) as object | null)) as T
   copies.set(value, copy)

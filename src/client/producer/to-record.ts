@@ -94,11 +94,13 @@ function isList(
   return Array.isArray(headers)
 }
 
-function bytesOf(value: HeaderValue | undefined, field: string): Uint8Array | null {
+function bytesOf(value: unknown, field: string): Uint8Array | null {
   if (value === null || value === undefined) return null
   // `TextEncoder` would allocate an ArrayBuffer for each string, which takes several times as long.
   if (typeof value === 'string') return Buffer.from(value)
   if (value instanceof Uint8Array) return value
+  // The libraries that encode a request accept only the arrays of their own realm.
+  if (types.isUint8Array(value)) return new Uint8Array(value.buffer, value.byteOffset, value.length)
   throw weirError(
     'INVALID_REQUEST',
     `the record's ${field} has the unsupported type ${typeof value}`,

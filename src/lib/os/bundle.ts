@@ -5,12 +5,12 @@
 import { createHash, type Hash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { rename, rm, writeFile } from 'node:fs/promises'
-import { createRequire } from 'node:module'
 import { fileURLToPath } from 'node:url'
 import { Script } from 'node:vm'
 
 import { noop } from '../base/async.ts'
 import { errnoOf } from './disk-error.ts'
+import { builtinModule } from './main-realm.ts'
 
 const DIGEST_BYTES = 32
 const SAVE_AFTER_MS = 1_500
@@ -24,7 +24,8 @@ export interface Bundle {
 }
 
 /**
- * Loads and runs a bundle. The script receives `module` and `require` as in CommonJS, and its own URL as `bundleUrl`.
+ * Loads a bundle, and runs it in the main realm. The script receives `module` and `require` as in CommonJS, and its own
+ * URL as `bundleUrl`.
  */
 export function loadBundle(url: URL): Bundle {
   const filename = fileURLToPath(url)
@@ -32,7 +33,7 @@ export function loadBundle(url: URL): Bundle {
   const { script, sourceHash } = compile(filename, cacheFile)
   const module = { exports: {} }
   const run = script.runInThisContext() as (module: object, require: unknown, bundleUrl: string) => void
-  run(module, createRequire(url), url.href)
+  run(module, builtinModule('node:module').createRequire(url), url.href)
   return {
     exports: module.exports,
     isCached: script.cachedDataRejected === false,

@@ -4,7 +4,6 @@
 // virus scanner or a reader in another process may hold one for a moment, so such a call is retried.
 
 import { accessSync, closeSync, fsyncSync, openSync } from 'node:fs'
-import { setTimeout as sleep } from 'node:timers/promises'
 
 import { backoffMs, retry } from '../base/retry.ts'
 import { errnoOf } from './disk-error.ts'
@@ -24,7 +23,7 @@ function mayBeInUse(error: unknown): boolean {
 
 /** `change` renames or removes a path. */
 export function retryWhileInUse(change: () => Promise<void>): Promise<void> {
-  const pause = (attempt: number) => sleep(backoffMs(BACKOFF, attempt))
+  const pause = (attempt: number) => new Promise<void>((resolve) => setTimeout(resolve, backoffMs(BACKOFF, attempt)))
   return retry({ run: change, isRetriable: mayBeInUse, attemptsMax: ATTEMPTS_MAX, pause })
 }
 

@@ -1,7 +1,6 @@
 // The production implementations of the Clock, Timers and Random ports.
 
 import { randomBytes } from 'node:crypto'
-import { setImmediate as realSetImmediate } from 'node:timers'
 
 import { assert } from '../base/assert.ts'
 import { fromSeed } from '../base/seeded-random.ts'
@@ -16,11 +15,8 @@ const LONGEST_TIMEOUT_MS = 2 ** 31 - 1
  */
 const PADDED_MS_MIN = 20
 
-/**
- * All timers of a thread share one scheduler, because they share its event loop. It bypasses a test's fake timers,
- * because one discarded callback would stall it for all later tests.
- */
-const schedule = createScheduler(realSetImmediate, () => performance.now())
+/** All timers of a thread share one scheduler, because they share its event loop. */
+const schedule = createScheduler(setImmediate, () => performance.now())
 
 function soon(run: () => void): void {
   setImmediate(run)

@@ -8,6 +8,7 @@ import { noop } from '../base/async.ts'
 import type { ClientTls, OutgoingConnection, OutgoingHandlers } from '../ports.ts'
 import { hostLookup as lookup } from './host-lookup.ts'
 import { destroyOnUncaughtException } from './socket-guard.ts'
+import { unmocked } from './socket-mocks.ts'
 
 /** The size of a socket's own buffer, which is that of a TLS record. */
 const READ_BYTES = 16 * 1024
@@ -49,7 +50,8 @@ function openSocket(address: string, handlers: OutgoingHandlers, tls: ClientTls 
     return true
   }
   const to = { host: bareHost(parsed.host), port: parsed.port, lookup, onread: { buffer: () => next, callback } }
-  const socket: Socket = tls === undefined ? connect(to) : connectTls({ ...to, ...tlsOptions(to.host, tls) })
+  const socket: Socket =
+    tls === undefined ? unmocked(connect)(to) : unmocked(connectTls)({ ...to, ...tlsOptions(to.host, tls) })
   return socket
 }
 

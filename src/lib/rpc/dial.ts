@@ -11,6 +11,7 @@ import { noop } from '../base/async.ts'
 import { checkServerCertificate } from '../os/certificate-identity.ts'
 import type { Certificates } from '../os/certificates.ts'
 import { destroyOnUncaughtException } from '../os/socket-guard.ts'
+import { unmocked } from '../os/socket-mocks.ts'
 import type { Socket } from '../os/sockets.ts'
 import { distrustAddress, resolvingChannel, socketLookup } from './name-resolution.ts'
 
@@ -64,8 +65,8 @@ export function dialSocket(
   }
   const socket: Socket =
     certificates === undefined
-      ? connect(to, onReady)
-      : connectTls({ ...to, ...tlsOptions(to.host, certificates) }, onReady)
+      ? unmocked(connect)(to, onReady)
+      : unmocked(connectTls)({ ...to, ...tlsOptions(to.host, certificates) }, onReady)
   // The certificate of another node fails the handshake, before the recipient can be checked.
   if (certificates !== undefined) {
     socket.once('connect', () => {

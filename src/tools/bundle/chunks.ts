@@ -2,12 +2,14 @@
 // module loads on demand stays in a separate chunk.
 
 import { transformSync, type Options } from '@swc/core'
-import { build, type BuildOptions, type Plugin } from 'esbuild'
-import { mkdirSync, writeFileSync } from 'node:fs'
+import { build, transformSync as reformat, type Plugin } from 'esbuild'
+import { mkdirSync, readdirSync, rmSync } from 'node:fs'
 import { basename, join } from 'node:path'
 
 import { builtPath, pathFilter, relativeSpecifier, repoPath, repoRoot } from '../paths.ts'
-import { EMBEDDING } from './embedded-packages.ts'
+import { COMPACT, EMBEDDING } from './embedded-packages.ts'
+import { replaceFile } from './replace-file.ts'
+import { testIsolation } from './test-isolation.ts'
 
 export interface Chunks {
   /** The ES modules, by file name. */
@@ -46,38 +48,54 @@ const keepExportedNames: Plugin = {
 }
 
 /** Replaces the modules that `filter` matches with empty ones. */
-export function omitting(filter: RegExp): Plugin {
+function omitting(filter: RegExp): Plugin {
   return {
     name: 'omitted modules',
     setup: (bundler) => bundler.onLoad({ filter: pathFilter(filter) }, () => ({ contents: 'export {}' }))
   }
 }
 
+/** The SDK never listens, and never parses the .proto files of a gRPC service. */
+const serverCode = omitting(/\/grpc-listener\.js$|\/@grpc\/proto-loader\//)
+
 export async function bundleChunks(
   entries: Readonly<Record<string, string>>,
-  options: Pick<BuildOptions, 'alias' | 'packages' | 'plugins'>
+  plugins: readonly Plugin[] = []
 ): Promise<Chunks> {
   // This module must run before any chunk imports gRPC. If it were bundled, it would mistake this bundle for an
   // application's.
   const first = await build({ entryPoints: [builtPath('src/lib/os/bundle-require.ts')], outdir: '.', write: false })
   const { metafile, outputFiles } = await build({
     ...EMBEDDING,
-    ...options,
+    alias: { protobufjs: 'protobufjs/light.js' },
     entryPoints: Object.entries(entries).map(([out, module]) => ({ in: builtPath(`${module}.ts`), out })),
     outdir: '.',
     splitting: true,
     banner: { js: "import './bundle-require.js';" },
-    plugins: [keepExportedNames, omitting(/\/bundle-require\.js$/), ...EMBEDDING.plugins, ...(options.plugins ?? [])]
+    plugins: [
+      keepExportedNames,
+      omitting(/\/bundle-require\.js$/),
+      serverCode,
+      testIsolation,
+      ...EMBEDDING.plugins,
+      ...plugins
+    ]
   })
   const files = new Map([...first.outputFiles, ...outputFiles].map(({ path, text }) => [basename(path), text]))
   return { files, inputs: Object.keys(metafile.inputs) }
 }
 
 /** esbuild cannot split CommonJS, so the chunks are converted afterward. */
+function toCommonJs(module: string): string {
+  return reformat(transformSync(module, TO_COMMONJS).code, COMPACT).code
+}
+
 export function writeChunks({ files }: Chunks, directory: string, type: 'commonjs' | 'module'): void {
   mkdirSync(directory, { recursive: true })
-  writeFileSync(join(directory, 'package.json'), `{ "type": "${type}" }\n`)
+  replaceFile(join(directory, 'package.json'), `{ "type": "${type}" }\n`)
   for (const [name, text] of files) {
-    writeFileSync(join(directory, name), type === 'module' ? text : transformSync(text, TO_COMMONJS).code)
+    replaceFile(join(directory, name), type === 'module' ? text : toCommonJs(text))
   }
+  const stale = readdirSync(directory).filter((name) => name.endsWith('.js') && !files.has(name))
+  for (const name of stale) rmSync(join(directory, name), { force: true })
 }

@@ -35,8 +35,12 @@ const replaceRequire: Plugin = {
   }
 }
 
+/** Keeps the package small. Names stay, for stack traces, and lines stay short, because Node.js prints the one that threw. */
+export const COMPACT = { minifyWhitespace: true, lineLimit: 120 } satisfies BuildOptions
+
 /** The options for an ES module that contains third-party packages. */
 export const EMBEDDING = {
+  ...COMPACT,
   absWorkingDir: repoRoot,
   bundle: true,
   platform: 'node',

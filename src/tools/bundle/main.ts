@@ -1,17 +1,22 @@
-// Writes dist/bundle, which has one script for the broker and one for the controller, each including its dependencies.
-// Resolving, reading and linking hundreds of modules would dominate startup time. src/lib/os/bundle.ts runs the scripts.
+// Writes dist/bundle, which has one script each for the broker, the controller and a test cluster's servers, including
+// their dependencies. Resolving, reading and linking hundreds of modules would dominate startup time.
+// src/lib/os/bundle.ts runs the scripts. Also writes dist/module, the ES modules that the package exports.
 
-import { build } from 'esbuild'
+import { build, type BuildOptions } from 'esbuild'
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 
 import { builtPath, repoPath } from '../paths.ts'
+import { writeChunks } from './chunks.ts'
+import { copyDeclarations } from './declarations.ts'
 import { embedFiles } from './embedded-files.ts'
-import { embedPackages } from './embedded-packages.ts'
+import { COMPACT, embedPackages } from './embedded-packages.ts'
 import { licences } from './licences.ts'
 import { preserveModuleUrls } from './module-urls.ts'
 import { lazyRegistryClient, writeRegistryClient } from './registry-client.ts'
 import { replaceFile } from './replace-file.ts'
+import { PACKAGE_ENTRIES, packageChunks } from './sdk-chunks.ts'
+import { testIsolation } from './test-isolation.ts'
 
 const TO = repoPath('dist/bundle')
 /** These packages read files next to their own code, so they cannot be bundled. Only a thread loads the last. */
@@ -24,9 +29,8 @@ function toAscii(script: string): string {
   return script.replaceAll(/[\u0080-\uffff]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`)
 }
 
-/** Writes the bundle for one kind of node, and resolves with its input files. */
-async function writeBundle(kind: string): Promise<readonly string[]> {
-  const { metafile, outputFiles } = await build({
+function writeNode(kind: string): Promise<readonly string[]> {
+  return writeBundle(kind, {
     stdin: {
       resolveDir: repoPath('dist'),
       contents: `
@@ -34,6 +38,22 @@ async function writeBundle(kind: string): Promise<readonly string[]> {
       import { ${kind}Program } from ${JSON.stringify(builtPath(`${kind}/program.ts`))}
       export const run = (args) => runNode(${kind}Program, configFileOf(args, '${kind}'))`
     },
+    plugins: [lazyRegistryClient, ownModules]
+  })
+}
+
+function writeTestServers(): Promise<readonly string[]> {
+  return writeBundle('testing', {
+    entryPoints: [builtPath('src/testing/servers.ts')],
+    plugins: [testIsolation, ownModules],
+    ...COMPACT
+  })
+}
+
+/** Resolves with the bundle's input files. */
+async function writeBundle(name: string, options: BuildOptions): Promise<readonly string[]> {
+  const { metafile, outputFiles } = await build({
+    ...options,
     absWorkingDir: repoPath('.'),
     bundle: true,
     platform: 'node',
@@ -43,16 +63,28 @@ async function writeBundle(kind: string): Promise<readonly string[]> {
     supported: { 'dynamic-import': false },
     // These globals are accessors, which optimized code would have to call at every use.
     banner: { js: '"use strict"; const { Buffer, performance, process } = globalThis;' },
-    plugins: [lazyRegistryClient, ownModules],
     metafile: true,
     write: false,
     logLevel: 'warning'
   })
-  replaceFile(join(TO, `${kind}.js`), toAscii(outputFiles[0]!.text))
+  replaceFile(join(TO, `${name}.js`), toAscii(outputFiles[0]!.text))
   return Object.keys(metafile.inputs)
+}
+
+async function writeModules(): Promise<readonly string[]> {
+  const directory = repoPath('dist/module')
+  const chunks = await packageChunks(directory)
+  writeChunks(chunks, directory, 'module')
+  copyDeclarations(Object.values(PACKAGE_ENTRIES), directory)
+  return chunks.inputs
 }
 
 mkdirSync(TO, { recursive: true })
 const embedded = (await Promise.all([embedFiles(), embedPackages()])).flat()
-const inputs = await Promise.all([...['broker', 'controller'].map(writeBundle), writeRegistryClient(TO, ownModules)])
+const inputs = await Promise.all([
+  ...['broker', 'controller'].map(writeNode),
+  writeTestServers(),
+  writeModules(),
+  writeRegistryClient(TO, ownModules)
+])
 replaceFile(join(TO, 'licences.txt'), licences([...embedded, ...inputs.flat()]))

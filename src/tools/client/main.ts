@@ -3,7 +3,7 @@
 import { copyFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-import { bundleChunks, omitting, SDK_ENTRIES, writeChunks } from '../bundle/chunks.ts'
+import { bundleChunks, SDK_ENTRIES, writeChunks } from '../bundle/chunks.ts'
 import { copyDeclarations } from '../bundle/declarations.ts'
 import { licences } from '../bundle/licences.ts'
 import { repoPath } from '../paths.ts'
@@ -13,12 +13,8 @@ const TO = repoPath('dist/client')
 /** The compiled SDK already contains this package. */
 const EMBEDDED = 'node_modules/@bokuweb/zstd-wasm'
 
-// The SDK starts the schema parser's process from the main.js in its own directory. It never listens, and never parses
-// the .proto files of a gRPC service.
-const chunks = await bundleChunks(
-  { ...SDK_ENTRIES, main: 'src/lib/schema/parser/main' },
-  { alias: { protobufjs: 'protobufjs/light.js' }, plugins: [omitting(/\/grpc-listener\.js$|\/@grpc\/proto-loader\//)] }
-)
+// The SDK starts the schema parser's process from the main.js in its own directory.
+const chunks = await bundleChunks({ ...SDK_ENTRIES, main: 'src/lib/schema/parser/main' })
 rmSync(TO, { recursive: true, force: true })
 for (const type of ['commonjs', 'module'] as const) {
   writeChunks(chunks, join(TO, type), type)

@@ -5,22 +5,18 @@
 import { rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 
-import { bundleChunks, omitting, SDK_ENTRIES, writeChunks } from '../bundle/chunks.ts'
+import { writeChunks } from '../bundle/chunks.ts'
 import { copyDeclarations } from '../bundle/declarations.ts'
-import { preserveModuleUrls } from '../bundle/module-urls.ts'
+import { PACKAGE_ENTRIES, packageChunks } from '../bundle/sdk-chunks.ts'
 import { relativeSpecifier, repoPath } from '../paths.ts'
 
 const TO = repoPath('dist/commonjs')
-const ENTRIES = { ...SDK_ENTRIES, testing: 'src/testing/cluster' }
 
-const chunks = await bundleChunks(ENTRIES, {
-  packages: 'external',
-  plugins: [omitting(/\/reflection-package\.js$/), preserveModuleUrls(TO, 'import.meta.url')]
-})
+const chunks = await packageChunks(TO)
 rmSync(TO, { recursive: true, force: true })
 writeChunks(chunks, TO, 'commonjs')
-copyDeclarations(Object.values(ENTRIES), TO)
-for (const [chunk, module] of Object.entries(ENTRIES)) {
+copyDeclarations(Object.values(PACKAGE_ENTRIES), TO)
+for (const [chunk, module] of Object.entries(PACKAGE_ENTRIES)) {
   writeFileSync(
     join(TO, `${module}.js`),
     `module.exports = require('${relativeSpecifier(dirname(module), chunk)}.js')\n`

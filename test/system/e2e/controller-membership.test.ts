@@ -11,6 +11,8 @@ import { secureNodes } from '../../../src/cli/secure/secure-files.ts'
 import { connect } from '../../../src/client/index.ts'
 import { describeQuorum } from '../../../src/lib/kafka/messages/cluster-messages.ts'
 import { PortReservations } from '../../../src/lib/os/port-reservations.ts'
+import { readEnv } from '../../../src/lib/os/process.ts'
+import { adoptError } from '../../../src/testing/adopt-error.ts'
 import { startCluster, type Cluster } from '../../../src/testing/cluster.ts'
 import { TestNode } from '../../../src/testing/test-node.ts'
 import { run } from '../../unit/src/cli/fake-process.ts'
@@ -89,7 +91,7 @@ describe('changing the controllers', () => {
     const added = new TestNode(
       'controller',
       2,
-      { clusterId: 'secure', options, nodes: [], used: true },
+      { clusterId: 'secure', options, nodes: [], used: true, caller: { adoptError, readEnv } },
       cluster.controllers
     )
     added.address = `127.0.0.1:${await ports.reserve()}`

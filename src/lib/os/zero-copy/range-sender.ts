@@ -5,7 +5,6 @@
 
 import { readSync } from 'node:fs'
 import type { Socket } from 'node:net'
-import { setImmediate } from 'node:timers/promises'
 
 import { Fifo } from '../../base/fifo.ts'
 import { isInMemory, type FileRange, type ResponsePart } from '../../base/file-range.ts'
@@ -71,7 +70,8 @@ export class RangeSender {
 
   async #sendRange(range: FileRange): Promise<void> {
     for (let done = 0; done < range.length; ) {
-      if (this.#bytesSinceYield >= BYTES_PER_TICK) this.#bytesSinceYield = await setImmediate(0)
+      if (this.#bytesSinceYield >= BYTES_PER_TICK)
+        this.#bytesSinceYield = await new Promise((next) => setImmediate(next, 0))
       const length = Math.min(range.length - done, CALL_BYTES_MAX)
       const place = range.locate(done, length)
       if (place === undefined) {
