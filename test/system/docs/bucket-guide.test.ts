@@ -112,7 +112,7 @@ describe('the manual: the bucket guide', function () {
     await cluster.close()
     await start({})
     expect(await weir('weir cluster backup status --check', 4)).to.include('there is no backup')
-    expect(await weir('weir cluster restore --from file://user:hidden@/x', 2)).not.to.include('hidden')
+    expect(await weir('weir cluster restore --from file://user:zq7k@/x', 2)).not.to.include('zq7k')
     const command = `weir cluster restore --from ${dir.path} --topic orders --at ${time}`
     await weir(command, 2)
     expect(await client.admin.describeRestore()).to.include({ state: 'none' })
