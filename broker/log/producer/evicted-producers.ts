@@ -2,8 +2,8 @@
 //
 // It tells which batches may be retries of batches that the partition no longer remembers. It seldom suspects
 // another batch: a retry has the id, the sequence number and the timestamps of the original, whereas a producer that
-// resumes has a higher sequence number or a later timestamp than those with similar ids had. Only a rebuilt retry that
-// is later than `REBUILT_RETRY_MS` can be missed.
+// resumes has a higher sequence number or a later timestamp than those with similar ids had. The timestamps of
+// a client that rebuilds its retries prove nothing.
 
 import {
   baseSequence,
@@ -23,11 +23,6 @@ const RANGES_MAX = 16
 const TIME_MAX = Number.MAX_SAFE_INTEGER
 /** Exceeds every epoch, because the epochs of a derived id start again at 0. */
 const LATER_GENERATION = 2 ** 15
-/**
- * How much later than the original a rebuilt retry is expected. By default, KafkaJS waits up to 30 s for a response and
- * then up to 30 s before it retries. A longer time would reject more new batches.
- */
-const REBUILT_RETRY_MS = 120_000
 
 /** Why the timestamps of a retry may differ from those in the log. */
 export interface RetryTimestamps {
@@ -62,7 +57,7 @@ export class EvictedProducers {
     const newest = maxTimestamp(bytes, at)
     // A rebuilt retry keeps its epoch, and no producer is evicted during a transaction.
     const mayBeLater = isRebuilt && producerEpoch(bytes, at) <= range.epoch && !isTransactional(bytes, at)
-    const latest = range.lastTimestamp + (mayBeLater ? REBUILT_RETRY_MS : 0)
+    const latest = mayBeLater ? Infinity : range.lastTimestamp
     return Math.min(baseTimestamp(bytes, at), newest) <= latest && (isStamped || newest >= range.firstTimestamp)
   }
 

@@ -74,7 +74,7 @@ describe('the producer table', () => {
     expect(table.entries).to.be.at.most(10)
   })
 
-  it('suspects a retry with a new timestamp only for a while, and only of a client that may send one', () => {
+  it('suspects a retry with a new timestamp however late it is, but only of a client that may send one', () => {
     const { flood, partition } = brokerFor(10)
     const state = partition()
     flood(state, 0, 100)
@@ -85,7 +85,7 @@ describe('the producer table', () => {
     expect(isAccepted({ timestamp: 60_000, epoch: 1 }), 'a new epoch').to.equal(true)
     expect(isAccepted({ timestamp: 60_000, isTransactional: true }), 'a new transaction').to.equal(true)
     expect(isAccepted({ timestamp: 60_000 }, false), 'another client').to.equal(true)
-    expect(isAccepted({ timestamp: 121_000 }), 'much later').to.equal(true)
+    expect(isAccepted({ timestamp: 3_600_000 }), 'much later').to.equal(false)
   })
 
   it('bounds all partitions together, and evicts the longest idle producers', () => {
