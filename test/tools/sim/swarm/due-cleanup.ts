@@ -13,7 +13,7 @@ import { BucketContents } from './bucket/bucket-contents.ts'
 import { contentOf } from './records.ts'
 import type { Swarm } from './swarm.ts'
 
-/** Fewer superseded records may not reach min.cleanable.dirty.ratio. */
+/** Fewer superseded records may not reach even a low min.cleanable.dirty.ratio, which counts bytes. */
 const SUPERSEDED_SHARE_MAX = 0.1
 
 /** Returns the end of the leader's last segment, local or remote, that is beyond the limits of retention. */
@@ -79,7 +79,8 @@ export function findLeftover(swarm: Swarm, log: CommittedLog): string | undefine
       const record = log.records.get(offset)
       return record !== undefined && isSupersededBefore(log, record, end)
     })
-    if (superseded.length > SUPERSEDED_SHARE_MAX * stored.length) {
+    const shareMax = Math.max(SUPERSEDED_SHARE_MAX, leader.config['min.cleanable.dirty.ratio'])
+    if (superseded.length > shareMax * stored.length) {
       return `${node.name} still has ${superseded.length} superseded records, from ${log.name}@${superseded[0]!.offset}`
     }
   }
