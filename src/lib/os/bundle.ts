@@ -2,6 +2,7 @@
 // cache requires the same permissions as replacing the script. If that directory is not writable, the script is
 // compiled at every startup.
 
+import { isAscii } from 'node:buffer'
 import { createHash, type Hash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { rename, rm, writeFile } from 'node:fs/promises'
@@ -51,7 +52,8 @@ function compile(filename: string, cacheFile: string): { readonly script: Script
   const cachedData = readCache(cacheFile, sourceHash)
   // Concatenating strings would leave a second copy of the source on the heap.
   const wrapped = Buffer.concat([Buffer.from('(function (module, require, bundleUrl) {'), source, Buffer.from('\n})')])
-  const script = new Script(wrapped.toString(), {
+  // Node.js keeps a large Latin-1 string outside the heap.
+  const script = new Script(wrapped.toString(isAscii(source) ? 'latin1' : 'utf8'), {
     filename,
     ...(cachedData === undefined ? {} : { cachedData })
   })
