@@ -43,6 +43,11 @@ const IN_PRODUCTION: readonly (readonly [what: string, pattern: RegExp, exemptFi
   ['a catch clause without an error variable', /\bcatch\s*\{/],
   // The spaces distinguish a shift operator from the `>>` that closes nested type arguments.
   ['a 32-bit shift of an offset', /[oO]ffset\)? (>>>?|<<)=?( |$)/],
+  [
+    'a platform check outside src/lib/os',
+    /\b(process|os)\.(platform|arch)\b|\bplatform\(\)|\b(platform|arch)\b.*(from 'node:(os|process)'|\} = process\b)/,
+    /^src\/(lib\/os|tools)\//
+  ],
   ['markup from a string', /dangerouslySetInnerHTML/],
   [
     'timers that the build cannot protect from fakes (use the globals)',
@@ -233,6 +238,7 @@ describe('tidy self-test', () => {
     ['a relative import without .ts', "import { x } from '../x.js'"],
     ['a catch clause without an error variable', '} catch {'],
     ['a 32-bit shift of an offset', 'const high = (baseOffset >> 8)'],
+    ['a platform check outside src/lib/os', "if (process.platform === 'win32') return"],
     ['markup from a string', '<p dangerouslySetInnerHTML={html} />'],
     ['an error test that fails across realms (use isError)', 'if (error instanceof RangeError) return'],
     ['a backoff without backoffMs', 'waitMs = Math.min(2 * waitMs, MAX_MS)'],

@@ -14,7 +14,8 @@ export class FakeDns {
         return
       }
       const all = this.hosts.get(host)?.map((address) => ({ address, family: 4 }))
-      setImmediate(() => done(all === undefined ? new Error(`getaddrinfo ENOTFOUND ${host}`) : null, all))
+      const unknown = Object.assign(new Error(`getaddrinfo ENOTFOUND ${host}`), { code: 'ENOTFOUND' })
+      setImmediate(() => done(all === undefined ? unknown : null, all))
     }
     Object.assign(dns, { lookup })
   }

@@ -8,6 +8,7 @@ import { createServer, type AddressInfo } from 'node:net'
 import { fixedPorts } from '../../../../src/cli/local/local-ports.ts'
 import { describePortOwner, diagnoseUnreachable } from '../../../../src/cli/local/port-probes.ts'
 import { failureOf } from '../../../support/failures.ts'
+import { FakeDns } from '../../../support/fake-dns.ts'
 
 /** An address that refuses connections, because port 1 is privileged and unused. */
 const CLOSED_ADDRESS = '127.0.0.1:1'
@@ -17,14 +18,18 @@ describe('addresses and ports', () => {
     socket.destroy()
   })
   let port = 0
+  // Without a network, a real lookup would fail with another code.
+  let dns: FakeDns
 
   before(async () => {
+    dns = new FakeDns()
     server.listen({ host: '127.0.0.1', port: 0 })
     await once(server, 'listening')
     port = (server.address() as AddressInfo).port
   })
   after(() => {
     server.close()
+    dns.close()
   })
 
   it('reports refused connections and unknown hosts', async () => {

@@ -9,6 +9,7 @@ import { expect } from 'chai'
 
 import { addSecure } from '../../../../src/cli/commands/secure.ts'
 import { customCertificate } from '../../../support/custom-certificate.ts'
+import { requireOpenSsl } from '../../../support/host-features.ts'
 import { scratch } from '../../../support/scratch.ts'
 import { run } from './fake-process.ts'
 
@@ -32,8 +33,8 @@ describe('the certificates of weir secure', () => {
     )
 
   function openssl(test: Mocha.Context, ...args: readonly string[]): string {
-    const { error, stderr, stdout } = spawnSync('openssl', args, { cwd: dir, encoding: 'utf8' })
-    if (error !== undefined) test.skip()
+    requireOpenSsl(test)
+    const { stderr, stdout } = spawnSync('openssl', args, { cwd: dir, encoding: 'utf8' })
     return stdout + stderr
   }
 

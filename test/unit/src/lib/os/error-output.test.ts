@@ -7,6 +7,7 @@ import { closeSync, openSync, readdirSync, readFileSync, statSync } from 'node:f
 import { join } from 'node:path'
 
 import { LOG_FILE_BYTES, LOG_FILE_VARIABLE } from '../../../../../src/lib/os/error-output.ts'
+import { requirePath } from '../../../../support/host-features.ts'
 import { scratch } from '../../../../support/scratch.ts'
 
 const MODULE = new URL('../../../../../src/lib/os/error-output.js', import.meta.url).href
@@ -87,7 +88,8 @@ describe('stderr', () => {
     child.stderr!.destroy()
   })
 
-  it('does not crash the process on a full volume or a closed pipe', async () => {
+  it('does not crash the process on a full volume or a closed pipe', async function () {
+    requirePath(this, '/dev/full')
     const full = openSync('/dev/full', 'w')
     const onFull = start(`${WRITE_MUCH}; setTimeout(() => { process.exitCode = 4 }, 1)`, full)
     closeSync(full)

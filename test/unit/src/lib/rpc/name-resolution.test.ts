@@ -13,6 +13,7 @@ import { stream, type Peer } from '../../../../../src/lib/ports.ts'
 import { grpcNetwork } from '../../../../../src/lib/rpc/grpc-network.ts'
 import { socketLookup } from '../../../../../src/lib/rpc/name-resolution.ts'
 import { methods } from '../../../../../src/lib/rpc/protos.ts'
+import { requireLoopbackAddress } from '../../../../support/host-features.ts'
 import { until } from '../../../../support/ledger.ts'
 
 const [OLD, NEW] = ['127.0.0.1', '127.0.0.2']
@@ -97,7 +98,8 @@ for (const transport of ['direct connections', 'gRPC']) {
 
     it('connects to the last good address while lookups fail', () => expectOldAddressWith(fail))
 
-    it('connects to the last good address while a lookup hangs, and leaves it if it was outdated', async () => {
+    it('connects to the last good address while a lookup hangs, and leaves it if it was outdated', async function () {
+      await requireLoopbackAddress(this, NEW)
       const hanging = deferred<string>()
       cleanups.push(() => hanging.resolve(NEW))
       await listen(NEW)
@@ -111,7 +113,8 @@ for (const transport of ['direct connections', 'gRPC']) {
       if (transport !== 'gRPC') expect(String(await closed)).to.include(`has changed to ${NEW}`)
     })
 
-    it('tries every address of a name, and reports why all of them failed', async () => {
+    it('tries every address of a name, and reports why all of them failed', async function () {
+      await requireLoopbackAddress(this, NEW)
       answer = () => Promise.resolve(`${NEW},${OLD}`)
       const closeListener = cleanups.pop()!
       expect(await ping(dial()).finally(closeListener)).to.equal(OLD)
@@ -137,7 +140,8 @@ for (const transport of ['direct connections', 'gRPC']) {
       return
     }
 
-    it('follows a changed address while the previous one does not respond', async () => {
+    it('follows a changed address while the previous one does not respond', async function () {
+      await requireLoopbackAddress(this, NEW)
       const silent = createServer((socket) => {
         cleanups.push(() => socket.destroy())
         socket.on('error', noop)

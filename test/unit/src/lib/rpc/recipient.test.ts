@@ -11,6 +11,7 @@ import type { DescribeNodeResponse } from '../../../../../src/lib/rpc/messages.t
 import { methods } from '../../../../../src/lib/rpc/protos.ts'
 import { dialNode, mismatchOf } from '../../../../../src/lib/rpc/recipient.ts'
 import { FakeDns } from '../../../../support/fake-dns.ts'
+import { requireLoopbackAddress } from '../../../../support/host-features.ts'
 import { until } from '../../../../support/ledger.ts'
 
 const [FIRST, SECOND] = ['127.0.0.1', '127.0.0.2']
@@ -114,7 +115,8 @@ describe('the recipient of', () => {
         expect(await outcome(dial(FIRST, OWN))).to.equal('broker 1 has not loaded its metadata yet')
       })
 
-      it('is found once DNS has caught up, even if the wrong node lacks the method', async () => {
+      it('is found once DNS has caught up, even if the wrong node lacks the method', async function () {
+        await requireLoopbackAddress(this, SECOND)
         await listen(FIRST, { ...OWN, node: 'controller-1' }, false)
         await listen(SECOND, OWN)
         const name = newName(FIRST)
@@ -124,7 +126,8 @@ describe('the recipient of', () => {
         await until(() => outcome(peer))
       })
 
-      it('is found among the addresses of a name', async () => {
+      it('is found among the addresses of a name', async function () {
+        await requireLoopbackAddress(this, SECOND)
         await listen(FIRST, { ...OWN, clusterId: 'test' })
         await listen(SECOND, OWN)
         const peer = dial(newName(FIRST, SECOND), OWN)
