@@ -14,7 +14,10 @@ export class FakeDns {
         return
       }
       const all = this.hosts.get(host)?.map((address) => ({ address, family: 4 }))
-      const unknown = Object.assign(new Error(`getaddrinfo ENOTFOUND ${host}`), { code: 'ENOTFOUND' })
+      const unknown = Object.assign(new Error(`getaddrinfo ENOTFOUND ${host}`), {
+        code: 'ENOTFOUND',
+        syscall: 'getaddrinfo'
+      })
       setImmediate(() => done(all === undefined ? unknown : null, all))
     }
     Object.assign(dns, { lookup })
