@@ -9,6 +9,7 @@ import { dirname, resolve } from 'node:path'
 
 import { weirError } from '../base/error-code.ts'
 import { redactJsonError } from '../base/secrets.ts'
+import { decodeTextFile } from '../base/text-file.ts'
 
 /** Paths of PEM files. */
 export interface ClientTls {
@@ -58,7 +59,7 @@ function resolveTlsPaths<T extends { readonly tls?: ClientTls }>(settings: T, fi
 
 function readJson(file: string): unknown {
   try {
-    return JSON.parse(readFileSync(file, 'utf8').replace(/^\uFEFF/, ''))
+    return JSON.parse(decodeTextFile(readFileSync(file)))
   } catch (error) {
     throw weirError(
       'INVALID_CONFIG',

@@ -7,6 +7,7 @@ import { join } from 'node:path'
 
 import { weirError } from '../base/error-code.ts'
 import { redactJsonError } from '../base/secrets.ts'
+import { decodeTextFile } from '../base/text-file.ts'
 import type { ClientFile } from './client-file.ts'
 import { writeOutputFile } from './output-file.ts'
 
@@ -33,7 +34,7 @@ function homeDirectory(): string {
 /** Reads the contexts file, which may be missing. Throws WeirError INVALID_CONFIG if it is unreadable or malformed. */
 export function readContexts(file = contextsFile()): Contexts {
   try {
-    const { contexts, current } = JSON.parse(readFileSync(file, 'utf8')) as Partial<Contexts>
+    const { contexts, current } = JSON.parse(decodeTextFile(readFileSync(file))) as Partial<Contexts>
     if (typeof contexts === 'object' && !Array.isArray(contexts)) return { current: current ?? undefined, contexts }
     throw new SyntaxError('missing "contexts" object')
   } catch (error) {

@@ -2,6 +2,7 @@
 // terminal.
 
 import * as fs from 'node:fs'
+import { isatty } from 'node:tty'
 
 import { printableLines } from '../base/printable.ts'
 import { errnoOf, tryRead } from './disk-error.ts'
@@ -57,6 +58,7 @@ export function whenStderrFlushed(): Promise<void> {
 }
 
 function writeNowTo(logFile: string | undefined): WriteNow {
+  if (process.platform === 'win32' && isatty(STDERR)) return writeToConsole
   const stderr = fs.fstatSync(STDERR)
   if (!stderr.isFile()) {
     const fd = openNonBlocking()
@@ -70,13 +72,21 @@ function writeNowTo(logFile: string | undefined): WriteNow {
   return (bytes) => {
     if (fileBytes > 0 && fileBytes + bytes.length > LOG_FILE_BYTES) {
       rotate(logFile)
-      fs.ftruncateSync(STDERR)
+      // Windows cannot truncate through a descriptor that was opened for appending.
+      if (process.platform === 'win32') fs.writeFileSync(logFile, '')
+      else fs.ftruncateSync(STDERR)
       fileBytes = 0
     }
     const written = fs.writeSync(STDERR, bytes)
     fileBytes += written
     return written
   }
+}
+
+/** A Windows console shows raw bytes in its own code page. The stream converts them from UTF-8, synchronously. */
+function writeToConsole(bytes: Uint8Array): number {
+  process.stderr.write(bytes)
+  return bytes.length
 }
 
 /**

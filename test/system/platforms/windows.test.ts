@@ -11,7 +11,7 @@ import { LOG_FILE_BYTES } from '../../../src/lib/os/error-output.ts'
 import { scratch } from '../../support/scratch.ts'
 import { requirePrograms } from '../deploy/programs.ts'
 import { blocksUnder } from '../docs/procedure.ts'
-import { Wine, type Keys, type WindowsProcess } from './wine/wine.ts'
+import { Wine, type WindowsProcess } from './wine/wine.ts'
 
 const ONE_EACH = ['--controllers', '1', '--brokers', '1']
 
@@ -57,8 +57,8 @@ async function up(base: number, ...args: readonly string[]): Promise<Up> {
   }
 }
 
-async function stop(process: WindowsProcess, keys: Keys = 'Ctrl-C'): Promise<void> {
-  process.press(keys)
+async function stop(process: WindowsProcess): Promise<void> {
+  process.pressCtrlC()
   expect(await process.exitCode, process.output()).to.equal(0)
 }
 
@@ -99,8 +99,8 @@ describe('Windows, under Wine', () => {
       expect(readFileSync(join(first.data, node, 'log'), 'utf8'), node).to.contain('shutdown complete')
     }
     const second = await up(base, ...ONE_EACH, '--data', 'c:/My Data/first cluster/')
-    expect(await second.run('weir consume kept --from start --until end')).to.match(/^one\ntwo\n/)
-    await stop(second.process, 'Ctrl-Break')
+    expect(await second.run('weir consume kept --from start --until end')).to.equal('0:0\tnull\tone\n0:1\tnull\ttwo\n')
+    await stop(second.process)
   })
 
   describe("with the quick start's cluster @slow", () => {
@@ -127,7 +127,7 @@ describe('Windows, under Wine', () => {
     it("runs the README's worker until Ctrl-C", async () => {
       const example = startExample('A worker', 'js', cluster.bootstrap)
       await example.printed(/billing alice, attempt 1/)
-      example.press('Ctrl-C')
+      example.pressCtrlC()
       await example.exitCode
     })
 
@@ -154,12 +154,16 @@ describe('Windows, under Wine', () => {
     ['file:///C:/Buckets/by%20url', 'Buckets/by url']
   ] as const) {
     it(`backs up to the bucket ${bucket}, and restores a topic from it @slow`, async () => {
-      const cluster = await up(await freeBasePort(), ...ONE_EACH, '--bucket', bucket)
-      await cluster.run('weir topic create saved --partitions 1')
-      await cluster.run('weir produce saved', 'one\n')
-      await cluster.run('weir cluster backup status --wait 3m')
+      const base = await freeBasePort()
+      const options = [...ONE_EACH, '--data', `C:\\${dir} data`, '--bucket', bucket]
+      const first = await up(base, ...options)
+      await first.run('weir topic create saved --partitions 1')
+      await first.run('weir produce saved', 'one\n')
+      // A clean shutdown takes a last restore point.
+      await stop(first.process)
+      const cluster = await up(base, ...options)
       await cluster.run('weir topic restore saved --as restored')
-      expect(await cluster.run('weir consume restored --from start --until end')).to.match(/^one\n/)
+      expect(await cluster.run('weir consume restored --from start --until end')).to.equal('0:0\tnull\tone\n')
       await stop(cluster.process)
       expect(readdirSync(wine.onDrive(dir))).to.not.deep.equal([])
     })
@@ -178,7 +182,7 @@ describe('Windows, under Wine', () => {
     await stop(first.process)
     const second = await up(base, ...ONE_EACH, '--data', 'names')
     for (const topic of topics) {
-      expect(await second.run(`weir consume ${topic} --from start --until end`)).to.equal(`${topic}\n`)
+      expect(await second.run(`weir consume ${topic} --from start --until end`)).to.equal(`0:0\tnull\t${topic}\n`)
     }
     await stop(second.process)
   })
@@ -197,7 +201,7 @@ describe('Windows, under Wine', () => {
     await brokers.printed(/all brokers are listening/)
     await stop(brokers)
     expect(brokers.output().match(/shutdown complete/g), brokers.output()).to.have.length(2)
-    await stop(controller, 'Ctrl-Break')
+    await stop(controller)
     expect(controller.output()).to.contain('shutdown complete')
   })
 
