@@ -62,6 +62,32 @@ async function stop(process: WindowsProcess): Promise<void> {
   expect(await process.exitCode, process.output()).to.equal(0)
 }
 
+/** Gives each topic its name as a record. This process is the client, because starting one under Wine takes seconds. */
+async function createTopics({ bootstrap }: Up, topics: readonly string[]): Promise<void> {
+  const client = await connect({ bootstrap: [bootstrap] })
+  try {
+    for (const topic of topics) {
+      await client.admin.createTopic({ name: topic, partitions: 1 })
+      await client.producer().send({ topic, value: topic })
+    }
+  } finally {
+    await client.close()
+  }
+}
+
+async function readTopic({ bootstrap }: Up, topic: string): Promise<string[]> {
+  const client = await connect({ bootstrap: [bootstrap] })
+  try {
+    const values = []
+    for await (const { value } of client.consumer({ topics: [topic], from: 'start', until: 'end' })) {
+      values.push(Buffer.from(value ?? '').toString())
+    }
+    return values
+  } finally {
+    await client.close()
+  }
+}
+
 /** Saves an example of the README as example.mjs, and starts it. */
 function startExample(heading: string, language: string, bootstrap = ''): WindowsProcess {
   const [code] = blocksUnder('README.md', heading, language)
@@ -92,14 +118,13 @@ describe('Windows, under Wine', () => {
   it('shuts down cleanly on Ctrl-C, and restarts on the same data', async () => {
     const base = await freeBasePort()
     const first = await up(base, ...ONE_EACH, '--data', 'C:\\My Data\\first cluster')
-    await first.run('weir topic create kept --partitions 1')
-    await first.run('weir produce kept', 'one\r\ntwo\r\n')
+    await createTopics(first, ['kept'])
     await stop(first.process)
     for (const node of ['broker-1', 'controller-1']) {
       expect(readFileSync(join(first.data, node, 'log'), 'utf8'), node).to.contain('shutdown complete')
     }
     const second = await up(base, ...ONE_EACH, '--data', 'c:/My Data/first cluster/')
-    expect(await second.run('weir consume kept --from start --until end')).to.equal('0:0\tnull\tone\n0:1\tnull\ttwo\n')
+    expect(await readTopic(second, 'kept')).to.deep.equal(['kept'])
     await stop(second.process)
   })
 
@@ -157,13 +182,12 @@ describe('Windows, under Wine', () => {
       const base = await freeBasePort()
       const options = [...ONE_EACH, '--data', `C:\\${dir} data`, '--bucket', bucket]
       const first = await up(base, ...options)
-      await first.run('weir topic create saved --partitions 1')
-      await first.run('weir produce saved', 'one\n')
+      await createTopics(first, ['saved'])
       // A clean shutdown takes a last restore point.
       await stop(first.process)
       const cluster = await up(base, ...options)
       await cluster.run('weir topic restore saved --as restored')
-      expect(await cluster.run('weir consume restored --from start --until end')).to.equal('0:0\tnull\tone\n')
+      expect(await readTopic(cluster, 'restored')).to.deep.equal(['saved'])
       await stop(cluster.process)
       expect(readdirSync(wine.onDrive(dir))).to.not.deep.equal([])
     })
@@ -173,17 +197,10 @@ describe('Windows, under Wine', () => {
     const base = await freeBasePort()
     const topics = ['Orders', 'orders', 'aux.x']
     const first = await up(base, ...ONE_EACH, '--data', 'names')
-    const writer = await connect({ bootstrap: [first.bootstrap] })
-    for (const topic of topics) {
-      await writer.admin.createTopic({ name: topic, partitions: 1 })
-      await writer.producer().send({ topic, value: topic })
-    }
-    await writer.close()
+    await createTopics(first, topics)
     await stop(first.process)
     const second = await up(base, ...ONE_EACH, '--data', 'names')
-    for (const topic of topics) {
-      expect(await second.run(`weir consume ${topic} --from start --until end`)).to.equal(`0:0\tnull\t${topic}\n`)
-    }
+    for (const topic of topics) expect(await readTopic(second, topic)).to.deep.equal([topic])
     await stop(second.process)
   })
 
