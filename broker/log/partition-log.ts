@@ -429,6 +429,9 @@ export class PartitionLog {
   /** Closes the files without flushing. Used when the directory is about to be deleted or recovered. */
   async abandon(): Promise<void> {
     await this.#close(() => Promise.resolve(false))
+    // Windows cannot rename a directory that has open files.
+    const { compaction } = this.#core
+    while (compaction.openFiles !== undefined) await compaction.openFiles
   }
 
   #close(finish: () => Promise<boolean>): Promise<boolean> {

@@ -110,6 +110,7 @@ export class LogCompaction {
   #purgedOffset: number
   #pass: AbortController | undefined
   #failure = ''
+  #cleaning: Promise<void> | undefined
   /** See `LogCleanup.swapInProgress`. */
   swapInProgress: Promise<void> | undefined
   /** Like `swapInProgress`, but it stays set. While it is the same, no further record has been compacted. */
@@ -158,6 +159,11 @@ export class LogCompaction {
   /** True while a compaction pass is running. */
   get isRunning(): boolean {
     return this.#pass !== undefined
+  }
+
+  /** Defined while a pass has files of its own open. It resolves, soon after an abort, once they are closed. */
+  get openFiles(): Promise<void> | undefined {
+    return this.#cleaning ?? this.swapInProgress
   }
 
   /** True if a compaction pass is running, or if the records already in the log may need a pass later. */
@@ -324,7 +330,7 @@ export class LogCompaction {
     const sealed = this.#segments.all.filter(({ baseOffset }) => baseOffset < range.endOffset)
     const [corrupt] = sealed.flatMap(({ corruptRanges }) => corruptRanges)
     if (corrupt !== undefined) throw new DiskError('EBADMSG', this.#deps.dir, new CorruptRangeError(corrupt).message)
-    const endOffset = await cleaning.readKeys(
+    const reading = cleaning.readKeys(
       {
         ...this.#log.source(),
         firstOffset,
@@ -335,6 +341,7 @@ export class LogCompaction {
       },
       signal
     )
+    const endOffset = await this.#track(reading)
     assert(endOffset <= range.endOffset, () => `compaction must stop at offset ${range.endOffset}, not at ${endOffset}`)
     const before = sealed.filter(({ baseOffset }) => baseOffset < endOffset)
     await this.allowReplacement(before)
@@ -354,6 +361,12 @@ export class LogCompaction {
     return { firstOffset, endOffset, bytesBefore, bytesAfter }
   }
 
+  #track<T>(cleaning: Promise<T>): Promise<T> {
+    const forget = () => (this.#cleaning = undefined)
+    this.#cleaning = cleaning.then(forget, forget)
+    return cleaning
+  }
+
   get #heldPurgeLimit(): number {
     const { holds } = this.#log.cleanup().plan
     return holds.reduce((limit, { purgeLimit = Infinity }) => Math.min(limit, purgeLimit), this.purgeLimit())
@@ -371,7 +384,8 @@ export class LogCompaction {
     const { compaction, indexIntervalBytes } = this.#log.config()
     const endOffset = group.at(-1)!.nextOffset
     const { aborted, evictedRanges, lastOffsets, markerEpochs } = this.#producers
-    const { abortMarkers, purgedOffset, removed } = await cleaning.rewrite(
+    signal.throwIfAborted()
+    const rewriting = cleaning.rewrite(
       {
         ...this.#log.source(),
         segments: group.map((segment) => segment.baseOffset),
@@ -388,6 +402,7 @@ export class LogCompaction {
       },
       signal
     )
+    const { abortMarkers, purgedOffset, removed } = await this.#track(rewriting)
     assert(purgedOffset <= endOffset, () => `compaction must not purge beyond offset ${endOffset}: ${purgedOffset}`)
     const cleanup = this.#log.cleanup()
     const neededEnd = Math.max(passEnd, endOffset)

@@ -6,6 +6,7 @@
 
 import { noop, type Semaphore } from '../../../src/lib/base/async.ts'
 import type { FilePosition } from '../../../src/lib/base/file-range.ts'
+import { retry } from '../../../src/lib/base/retry.ts'
 import { DiskError, type Disk, type DiskFile } from '../../../src/lib/ports.ts'
 import { borrowBuffer, releaseBuffer } from '../buffer-pool.ts'
 import { ignoreDiskError, interruptToLoad, isInterruptible, preload } from './cold-reads.ts'
@@ -20,6 +21,8 @@ const UNPINNED_BYTES_MAX = 1024 * 1024
 /** A cache miss loads at least this much, which usually covers the rest of its lookup. */
 const LOAD_BYTES = 128 * 1024
 const READ_AHEAD_BYTES_MAX = 1024 * 1024
+/** Each attempt fails only if a read has kept the file open, or has reopened it. */
+const RENAME_ATTEMPTS_MAX = 100
 
 /** The values of fetch.zero.copy. */
 export type ZeroCopyMode = 'verified' | 'unverified' | 'off'
@@ -45,6 +48,9 @@ export class PooledFile implements DiskFile {
   /** The open file, or the file's size while it is closed. */
   #file: DiskFile | number
   #calls = 0
+  #onCallEnd: (() => void) | undefined
+  /** The name that the file may already have, while it is renamed without a descriptor. */
+  #nextPath: string | undefined
   /** The number of writes and truncations so far. `#syncedChanges` counts those covered by an fsync. */
   #changes = 0
   #syncedChanges: number
@@ -338,13 +344,35 @@ export class PooledFile implements DiskFile {
     })
   }
 
-  /** Renames the file. It is kept open during the rename, because reopening it under either name could fail. */
+  /** Renames the file. If the file system allows, it is kept open, so that no read has to reopen it meanwhile. */
   async rename(path: string): Promise<void> {
     if (!this.#isCached(0, 0)) await this.#reopenIn(this.#pool.opens)
-    await this.#call(async () => {
-      await this.#pool.disk.rename(this.#path, path)
-      this.#path = path
-    })
+    try {
+      await this.#call(() => this.#renameTo(path))
+    } catch (error) {
+      if (!isBusy(error)) throw error
+      await this.#renameClosed(path)
+    }
+  }
+
+  async #renameTo(path: string): Promise<void> {
+    await this.#pool.disk.rename(this.#path, path)
+    this.#path = path
+  }
+
+  async #renameClosed(path: string): Promise<void> {
+    const run = async () => {
+      await this.sync()
+      if (this.#calls > 0) await new Promise<void>((resolve) => (this.#onCallEnd = resolve))
+      if (this.#calls === 0) await this.#closeDescriptor()
+      await this.#renameTo(path)
+    }
+    this.#nextPath = path
+    try {
+      await retry({ run, isRetriable: isBusy, attemptsMax: RENAME_ATTEMPTS_MAX })
+    } finally {
+      this.#nextPath = this.#onCallEnd = undefined
+    }
   }
 
   /** Throws DiskError if the file is missing or has an unexpected size. */
@@ -396,6 +424,7 @@ export class PooledFile implements DiskFile {
         return await act(this.#ensureOpen())
       } finally {
         this.#calls--
+        this.#onCallEnd?.()
       }
     })
   }
@@ -425,13 +454,13 @@ export class PooledFile implements DiskFile {
     return file
   }
 
-  #reopen(sizeBytes: number): DiskFile {
-    const path = this.#path
+  #reopen(sizeBytes: number, path = this.#path): DiskFile {
     let file: DiskFile
     try {
       file = this.#pool.disk.openNow(path)
     } catch (error) {
       if (!(error instanceof DiskError) || error.code !== 'ENOENT') throw error
+      if ((this.#nextPath ?? path) !== path) return this.#reopen(sizeBytes, this.#nextPath)
       throw new DiskError(STALE, path, `${path} is missing`, error)
     }
     const found = file.size()
@@ -439,4 +468,8 @@ export class PooledFile implements DiskFile {
     file.close().catch(noop)
     throw new DiskError(STALE, path, `${path} has ${found} bytes, expected ${sizeBytes}`)
   }
+}
+
+function isBusy(error: unknown): boolean {
+  return error instanceof DiskError && error.code === 'EBUSY'
 }

@@ -2,6 +2,7 @@
 
 import { FEATURE_LEVELS } from '../../../src/lib/base/features.ts'
 import type { Random } from '../../../src/lib/ports.ts'
+import { fileSystemOf } from './sim-file-system.ts'
 import { power, unit } from './links.ts'
 import type { Steps } from './script.ts'
 
@@ -101,10 +102,11 @@ export function drawPlan(seed: number, script: Steps, totalMs: number): Plan {
   const random = script.randomFor('plan')
   const among = <T>(...choices: readonly T[]): T => choices[random.below(choices.length)]!
   const logUniform = (low: number, high: number) => low * power(high / low, unit(random))
-  const topics = Array.from({ length: 1 + random.below(2) }, (_, index): TopicPlan => {
+  const names = fileSystemOf(seed).ignoresCase ? ['aux.t', 'aux.T'] : ['t0', 't1'].slice(0, 1 + random.below(2))
+  const topics = names.map((name, index): TopicPlan => {
     const segmentBytes = Math.round(logUniform(4_096, 200_000))
     return {
-      name: `t${index}`,
+      name,
       partitions: 1 + random.below(2),
       configs: {
         'min.insync.replicas': String(among(1, 2, 2)),

@@ -2,9 +2,11 @@
 // (see `sim-file.ts` and `sim-directory.ts`). Operations take a random amount of virtual time and can be made to fail.
 
 import { DiskError, type Disk, type DiskFile, type DiskLock, type Random } from '../../../src/lib/ports.ts'
+import { partitionNameOf } from '../../../src/lib/storage/file-names.ts'
 import { power, unit } from './links.ts'
 import { SimDirectory, type DirectoryEntry } from './sim-directory.ts'
 import { SimFile } from './sim-file.ts'
+import { fileSystemOf, isDeviceName, type FileSystemRules } from './sim-file-system.ts'
 import { checkSentBytes, pagesOf } from './sim-pages.ts'
 import type { ProcessLifetime } from './process-lifetime.ts'
 import type { World } from './world.ts'
@@ -50,6 +52,9 @@ const CACHED_MS = 50
 export class SimDisk {
   readonly #world: World
   readonly #random: Random
+  readonly #rules: FileSystemRules
+  /** The open handles, if the file system locks open files. */
+  readonly #handles = new Set<{ readonly lifetime: ProcessLifetime; readonly file: SimFile; readonly path: string }>()
   #root = new SimDirectory()
   readonly #locks = new Map<string, ProcessLifetime>()
   #faults: InjectedDiskError[] = []
@@ -91,8 +96,9 @@ export class SimDisk {
   /** Called when an asynchronous operation starts. */
   onBegin: ((op: DiskOperation, path: string) => void) | undefined
 
-  constructor(world: World, name: string) {
+  constructor(world: World, name: string, rules = fileSystemOf(world.seed)) {
     this.#world = world
+    this.#rules = rules
     this.#random = world.random.fork(`disk ${name}`)
     this.syncMs = 0.2 + 4 * power(unit(this.#random), 3)
     // The low limit forces the broker to close and reopen segment files frequently.
@@ -133,7 +139,7 @@ export class SimDisk {
         this.#later(lifetime, 'exists', path, () => {
           this.#fileAt(path).modifiedMs = ms
         }),
-      namingRules: () => Promise.resolve({ ignoresCase: false, reservesDeviceNames: false }),
+      namingRules: () => Promise.resolve(this.#rules),
       identityOf: (path) => this.#later(lifetime, 'identityOf', path, () => this.#identityOf(path)),
       makeDir: (dir) =>
         this.#later(lifetime, 'makeDir', dir, () => {
@@ -148,6 +154,7 @@ export class SimDisk {
         this.#later(lifetime, 'remove', path, () => {
           if (this.#find(path) === undefined) return
           const { parent, name } = this.#locate(path)
+          this.#rejectIfOpen(parent.live.get(name), path, 'remove')
           this.#freeBytes += bytesOf(parent.live.get(name))
           parent.set(name, undefined)
         }),
@@ -251,26 +258,26 @@ export class SimDisk {
 
   /** Returns the file at `path`, including unsynced data, for use by checkers. */
   peek(path: string): SimFile | undefined {
-    const entry = this.#find(path)
+    const entry = this.#inspect(path)
     return entry instanceof SimFile ? entry : undefined
   }
 
   peekDirectory(path: string): SimDirectory | undefined {
-    const entry = this.#find(path)
+    const entry = this.#inspect(path)
     return entry instanceof SimDirectory ? entry : undefined
   }
 
   /** Returns the file that is at `path` if a power loss drops all unsynced changes to directories. */
   peekDurable(path: string): SimFile | undefined {
     let entry: DirectoryEntry | undefined = this.#root
-    for (const name of steps(path)) entry = entry instanceof SimDirectory ? entry.durableEntry(name) : undefined
+    for (const name of this.#escaped(path)) entry = entry instanceof SimDirectory ? entry.durableEntry(name) : undefined
     return entry instanceof SimFile ? entry : undefined
   }
 
   /** Returns true if every directory entry on `path` would survive a power loss. */
   isNameDurable(path: string): boolean {
     let directory = this.#root
-    for (const name of steps(path)) {
+    for (const name of this.#escaped(path)) {
       if (!directory.isDurable(name)) return false
       const entry = directory.live.get(name)
       if (entry instanceof SimDirectory) directory = entry
@@ -278,8 +285,13 @@ export class SimDisk {
     return true
   }
 
+  /** Returns the path by which the broker knows a checker's file. */
+  escapedPath(path: string): string {
+    return this.#rules.ignoresCase ? `/${this.#escaped(path).join('/')}` : path
+  }
+
   names(dir: string): readonly string[] {
-    const entry = this.#find(dir)
+    const entry = this.#inspect(dir)
     return entry instanceof SimDirectory ? entry.names : []
   }
 
@@ -291,6 +303,8 @@ export class SimDisk {
     let loadedMs = -Infinity
     let hasUnsyncedWrites = false
     const { writebackErrors } = file
+    const handle = { lifetime, file, path }
+    if (this.#rules.locksOpenFiles) this.#handles.add(handle)
     const enter = (op: DiskOperation) => {
       if (closed || !lifetime.alive) throw failure('EBADF', path, `${op}: the handle is closed`)
       this.#mayFail(op, path)
@@ -348,6 +362,7 @@ export class SimDisk {
           checkSentBytes(file, size, Infinity, keepsSentBytes)
         }),
       close: () => {
+        this.#handles.delete(handle)
         // An error that is injected into the next sync strikes the writeback instead, when no descriptor can report it.
         if (hasUnsyncedWrites && lifetime.alive && this.#takeFault('sync', path) !== undefined) file.failWriteback()
         return this.#later(lifetime, 'close', path, () => {
@@ -468,11 +483,19 @@ export class SimDisk {
     if (entry === undefined) throw failure('ENOENT', from, `rename to ${to}`)
     if (entry === replaced) return
     if (replaced instanceof SimDirectory && replaced.live.size > 0) throw failure('ENOTEMPTY', from, `rename to ${to}`)
+    for (const one of [entry, replaced]) this.#rejectIfOpen(one, from, `rename to ${to}`)
     this.#freeBytes += bytesOf(replaced)
     SimDirectory.change([
       { directory: source.parent, name: source.name, entry: undefined },
       { directory: target.parent, name: target.name, entry }
     ])
+  }
+
+  #rejectIfOpen(entry: DirectoryEntry | undefined, path: string, tried: string): void {
+    for (const handle of this.#handles) {
+      if (!handle.lifetime.alive) this.#handles.delete(handle)
+      else if (contains(entry, handle.file)) throw failure('EBUSY', path, `${tried} while ${handle.path} is open`)
+    }
   }
 
   #mayFail(op: DiskOperation, path: string): void {
@@ -489,8 +512,35 @@ export class SimDisk {
   }
 
   #find(path: string): DirectoryEntry | undefined {
-    const names = steps(path)
+    const names = this.#spelled(path)
     return this.#walk(names, names.length)
+  }
+
+  #inspect(path: string): DirectoryEntry | undefined {
+    const names = this.#escaped(path)
+    return this.#walk(names, names.length)
+  }
+
+  /** Returns the entries to which the file system resolves the components of a process's path. */
+  #spelled(path: string): readonly string[] {
+    if (this.#rules.reservesDeviceNames && steps(path).some(isDeviceName)) throw failure('EINVAL', path, 'use a device')
+    return this.#resolve(path, (name) => name.toLowerCase())
+  }
+
+  /** Resolves the path of a checker, which names a partition's directory after the partition even if it is escaped. */
+  #escaped(path: string): readonly string[] {
+    return this.#resolve(path, partitionNameOf)
+  }
+
+  #resolve(path: string, keyOf: (name: string) => string): readonly string[] {
+    if (!this.#rules.ignoresCase) return steps(path)
+    let entry: DirectoryEntry | undefined = this.#root
+    return steps(path).map((name) => {
+      if (!(entry instanceof SimDirectory)) return name
+      const found = entry.live.has(name) ? name : (entry.names.find((one) => keyOf(one) === keyOf(name)) ?? name)
+      entry = entry.live.get(found)
+      return found
+    })
   }
 
   /** Resolves the first `count` components of a path, and returns the file or directory that they name. */
@@ -515,7 +565,7 @@ export class SimDisk {
   }
 
   #locate(path: string): { readonly parent: SimDirectory; readonly name: string } {
-    const names = steps(path)
+    const names = this.#spelled(path)
     const name = names.at(-1)
     if (name === undefined) throw failure('EINVAL', path, 'use the root as a file')
     const parent = this.#walk(names, names.length - 1)
@@ -525,7 +575,7 @@ export class SimDisk {
 
   #makeDirs(path: string): void {
     let directory = this.#root
-    for (const name of steps(path)) {
+    for (const name of this.#spelled(path)) {
       let entry = directory.live.get(name)
       if (entry === undefined) {
         entry = new SimDirectory()
@@ -535,6 +585,10 @@ export class SimDisk {
       directory = entry
     }
   }
+}
+
+function contains(entry: DirectoryEntry | undefined, file: SimFile): boolean {
+  return entry instanceof SimDirectory ? [...entry.live.values()].some((one) => contains(one, file)) : entry === file
 }
 
 function bytesOf(entry: DirectoryEntry | undefined): number {

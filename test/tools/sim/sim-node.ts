@@ -132,7 +132,7 @@ export class SimNode {
     this.kafkaAddress = 'kafka.listen' in config ? config['kafka.listen'] : ''
     this.dir = config['data.dir']
     this.disk = new SimDisk(world, name)
-    this.files = new BufferedDisk(this.disk, (path) => this.broker?.logs.writeBehind.peek(path))
+    this.files = new BufferedDisk(this.disk, (path) => this.broker?.logs.writeBehind.peek(this.disk.escapedPath(path)))
     this.stores = new SimStores(world, name)
     this.clock = new SimClock(world, world.random.fork(`clock ${name}`), machine.id)
     this.disk.machineMs = () => this.clock.wallMs + this.clock.errorMs
@@ -305,6 +305,9 @@ export class SimNode {
       if (level !== 'info') this.loggedProblems.add(text)
       if (STORAGE_ERRORS.has(text) && !this.disk.wasFaulty) {
         this.#world.fail('disk', `S12: ${this.name} reports a storage error although its disk has no fault: ${text}`)
+      }
+      if (fields['code'] === 'EBUSY' || String(fields['reason']).includes('EBUSY')) {
+        this.#world.fail('disk', `S12: ${this.name} failed to rename or remove a file that it has open: ${text}`)
       }
       if (text === ERASING) this.lostTopicIds.add(String(fields['topicId']))
       if (text === 'balancing automatically') this.automaticPlans++

@@ -5,7 +5,9 @@ import { expect } from 'chai'
 import { seededRandom } from '../../../src/lib/base/seeded-random.ts'
 import { stream, type Network, type NetworkError } from '../../../src/lib/ports.ts'
 import { methods } from '../../../src/lib/rpc/protos.ts'
+import { failureOf } from '../../support/failures.ts'
 import { SimDisk } from './sim-disk.ts'
+import { WINDOWS } from './sim-file-system.ts'
 import { SECTOR_BYTES, SimFile } from './sim-file.ts'
 import { SimStores } from './sim-kv.ts'
 import { SimNetwork } from './sim-network.ts'
@@ -196,6 +198,29 @@ describe('simulated disk', () => {
       expect(disk.isNameDurable('/a/f')).to.equal(true)
       disk.losePower()
       expect(disk.peek('/a/f')?.copy()).to.deep.equal(bytes(4, 7))
+    })
+  })
+
+  it('with the rules of Windows ignores case, rejects device names and locks open files', async () => {
+    const world = new World(3)
+    await world.run(async () => {
+      const port = new SimDisk(world, 'd', WINDOWS).port(new ProcessLifetime('n'))
+      await port.makeDir('/Dir')
+      await port.createNow('/dir/closed').close()
+      const file = port.createNow('/DIR/open')
+      expect([await port.list('/'), await port.list('/dir')]).to.deep.equal([['Dir'], ['closed', 'open']])
+      expect(await failureOf(port.makeDir('/AUX.x-0'))).to.include({ code: 'EINVAL' })
+      for (const change of [
+        () => port.rename('/dir/open', '/dir/other'),
+        () => port.rename('/dir/closed', '/dir/open'),
+        () => port.rename('/dir', '/other'),
+        () => port.remove('/dir/open'),
+        () => port.remove('/dir')
+      ]) {
+        expect(await failureOf(change())).to.include({ code: 'EBUSY' })
+      }
+      await file.close()
+      await port.remove('/dir')
     })
   })
 

@@ -1,6 +1,7 @@
 // Decides whether a loss of committed records is within the fault model (docs/internals/fault-model.md), and which
 // losses the cluster may and must report. All exemptions from the durability invariants are in this file.
 
+import { unescapeName } from '../../../../src/lib/storage/escaped-names.ts'
 import type { ObjectSpan } from '../../../../src/lib/archive/walk.ts'
 import { FEATURE_LEVELS, supports } from '../../../../src/lib/base/features.ts'
 import { topicSetting } from '../../../../src/lib/config/resolver.ts'
@@ -195,7 +196,7 @@ export class DataLosses {
     this.#removed.push(partition)
     const isEntry = (name: string) => name.startsWith(`${nameOf(partition)}.`) && name.endsWith('.committed')
     if (loggedProblems.has('no disk space to quarantine log data')) return undefined
-    return disk.names(`${dir}/quarantine`).some(isEntry) ? undefined : 'without a quarantine entry'
+    return disk.names(`${dir}/quarantine`).map(unescapeName).some(isEntry) ? undefined : 'without a quarantine entry'
   }
 
   /** The partitions whose loss the cluster can know of. A conflict that is still open on some replica is no loss yet. */

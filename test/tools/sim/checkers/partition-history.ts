@@ -1,7 +1,7 @@
 // Tracks the state of each partition across all replicas and restarts, and checks what is durable on the disks.
 
 import { archiveIdOf } from '../../../../src/lib/archive/keys.ts'
-import { parsePartitionDir, retainedDirName } from '../../../../src/lib/storage/file-names.ts'
+import { parsePartitionDir, partitionNameOf, retainedDirName } from '../../../../src/lib/storage/file-names.ts'
 import { DurableJournal } from './durable-journal.ts'
 import { mayBeCompacted } from './keyed-history.ts'
 import { KnownBatches } from './known-batches.ts'
@@ -195,7 +195,7 @@ export function isDamaged(
     const [name = ''] = path.slice(dir.length + 1).split('/', 1)
     const owner = parsePartitionDir(name)
     const mayReturn = owner?.suffix === 'retained' && owner.topic === topic && owner.partition === index
-    if (name === `${topic}-${index}` || owner === undefined || mayReturn) return true
+    if (partitionNameOf(name) === `${topic}-${index}` || owner === undefined || mayReturn) return true
   }
   return false
 }

@@ -8,6 +8,7 @@ import { defaultsOf } from '../../../../src/lib/config/topic-default-keys.ts'
 import type { Random } from '../../../../src/lib/ports.ts'
 import { COMPACTED_TOPIC, mayBeCompacted } from '../checkers/keyed-history.ts'
 import { drawPlan, FAST_SCRUB, type FaultName, type Plan, type TopicPlan } from '../plan.ts'
+import { fileSystemOf } from '../sim-file-system.ts'
 import { prefixSteps, type Steps } from '../script.ts'
 import { BUCKET_URLS, drawBucketSettings, drawTierSettings, hasBucket } from './bucket/bucket-plan.ts'
 import { FEATURES, ROLE_FEATURES, type ClusterRole, type Feature, type ForcedFeatures } from './features.ts'
@@ -130,7 +131,9 @@ export function drawSwarmPlan(seed: number, script: Steps, totalMs: number, forc
       ...(features.has('automatic balancing') && { 'balance.interval.ms': '300', 'balance.broker.timeout.ms': '2000' }),
       'move.max.concurrent': pick(script.randomFor('concurrent moves'), ['1', '1', '2'])
     },
-    topics: ['a', 'b'].map((suffix) => drawInitialTopic(suffix, features, script.randomFor(`topic ${suffix}`)))
+    topics: ['a', fileSystemOf(seed).ignoresCase ? 'A' : 'b'].map((suffix) =>
+      drawInitialTopic(suffix, features, script.randomFor(`topic ${suffix}`))
+    )
   }
 }
 
@@ -201,7 +204,7 @@ export function asDefaults(settings: Readonly<Record<string, string>>): Record<s
 
 /** A tiered topic cannot be compacted, so with both features, the first topic is compacted and the second is tiered. */
 function drawInitialTopic(suffix: string, features: ReadonlySet<Feature>, random: Random): TopicPlan {
-  const isTiered = features.has('tiering') && (suffix === 'b' || !features.has('compaction'))
+  const isTiered = features.has('tiering') && (suffix !== 'a' || !features.has('compaction'))
   const prefix = features.has('compaction') && !isTiered ? COMPACTED_TOPIC : 'mixed'
   const topic = drawTopic(`${prefix}.${suffix}`, features, random)
   const own = Object.entries(topic.configs).filter(() => !features.has('topic defaults') || random.below(4) === 0)

@@ -4,6 +4,7 @@ import { expect } from 'chai'
 
 import { capConnections, maxOpenSegmentFiles } from '../../../../broker/log/directory/file-budget.ts'
 import { FilePool } from '../../../../broker/log/segment/file-pool.ts'
+import { diskError } from '../../../../src/testing/memory-disk.ts'
 import { createLogFixture, quickDisk, readAll, split } from './log-fixture.ts'
 import { batch, DIR, diskWithDir } from './samples.ts'
 
@@ -43,6 +44,24 @@ describe('file pool', () => {
     for (const file of files) file.writeNow([batch(0)], 0)
     const open = await Promise.all(files.map((file) => file.sync().then(() => pool.openFiles)))
     expect(Math.max(...open)).to.equal(4)
+  })
+
+  it('closes a file whose rename is refused, and reads it under either name meanwhile', async () => {
+    const disk = await diskWithDir()
+    const pool = new FilePool(disk)
+    const file = pool.create(`${DIR}/old`)
+    file.writeNow([batch(0)], 0)
+    const read = () => expect(file.readNow(new Uint8Array(10), 0)).to.equal(10)
+    const rename = disk.rename.bind(disk)
+    let attempts = 0
+    disk.rename = async (from, to) => {
+      if (++attempts === 2) read()
+      if (pool.openFiles > 0) throw diskError('EBUSY', from, 'rename')
+      await rename(from, to)
+      read()
+    }
+    await file.rename(`${DIR}/new`)
+    expect([attempts, file.path, file.isSynced]).to.deep.equal([3, `${DIR}/new`, true])
   })
 
   it('closes idle files unless they have unsynced writes', async () => {

@@ -176,6 +176,21 @@ describe('log cleaner', () => {
     expect(time.monotonicMs() - startMs).to.be.within(2 * result!.bytesBefore * 10, 20_000)
   })
 
+  it('closes the files of a pass before the directory of a deleted log is renamed', async () => {
+    const on = await compacted()
+    await append(on, `a1 a2 a3 ${FILLER}`)
+    const { cleaning } = on.fixture.cleaner
+    let finishReading!: (endOffset: number) => void
+    cleaning.readKeys = () => new Promise((resolve) => (finishReading = resolve))
+    const pass = on.log.compaction.run(cleaning, { mapBytesMax: 2 ** 20, ioBytesPerSecond: Infinity, minFreeBytes: 0 })
+    const deleted = on.manager.delete(orders())
+    await on.fixture.time.advance(1_000)
+    expect(await on.fixture.disk.exists('/data/orders-0')).to.equal(true)
+    finishReading(3)
+    await Promise.all([pass, deleted])
+    expect(await on.fixture.disk.exists('/data/orders-0')).to.equal(false)
+  })
+
   it('aborts a pass on truncation and restarts below the truncation point', async () => {
     const on = await compacted()
     await append(on, `a1 a2 a3 ${FILLER}`)

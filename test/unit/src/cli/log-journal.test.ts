@@ -24,19 +24,33 @@ describe('weir log with a journal', () => {
   }
 
   /** Copies the files to the real disk, and returns the directory of the partition. */
-  function copyOut({ disk }: Rig): string {
+  function copyOut({ disk }: Rig, name = 'orders-0'): string {
     const root = newDir()
     for (const { path } of disk.view()) {
-      mkdirSync(dirname(join(root, path)), { recursive: true })
-      writeFileSync(join(root, path), disk.copyOf(path))
+      const target = join(root, path.replace('orders-0', name))
+      mkdirSync(dirname(target), { recursive: true })
+      writeFileSync(target, disk.copyOf(path))
     }
-    return join(root, 'data/orders-0')
+    return join(root, 'data', name)
   }
 
   async function verify(rig: Rig) {
     const ran = await run([addLog], ['log', 'verify', copyOut(rig), '--format', 'json'])
     return { code: ran.code, ...(ran.json() as Verdict).partitions[0]! }
   }
+
+  it('finds the journal entries and the stored state of an escaped directory', async () => {
+    const rig = await flushed(3)
+    await rig.wait(rig.manager.checkpoint())
+    rig.disk.losePower()
+    const verdictOf = async (name: string) => {
+      const { partitions } = (
+        await run([addLog], ['log', 'verify', dirname(copyOut(rig, name)), '--format', 'json'])
+      ).json() as Verdict
+      return partitions.map(({ endOffset, problems, warnings }) => ({ endOffset, problems, warnings }))
+    }
+    expect(await verdictOf('1+orders-0')).to.have.deep.members(await verdictOf('orders-0'))
+  })
 
   it('verifies the records in the journal, and says that they are there', async () => {
     // The segment is longer than the window through which it is read.
