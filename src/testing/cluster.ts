@@ -83,10 +83,9 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Cluste
   const cluster = new RunningCluster(shared, cancelIdleWarning)
   try {
     await cluster.reservePorts()
-    const starts = shared.nodes.map((node) => node.start())
-    // After a failure, the other nodes must finish starting before `close` can stop them.
-    await Promise.allSettled(starts)
-    await Promise.all(starts)
+    // A broker that finds no controller listening would back off.
+    await startAll(cluster.controllers)
+    await startAll(cluster.brokers)
     await cluster.ready()
     await cluster.createTopics(options.topics ?? [])
     return cluster
@@ -94,6 +93,13 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Cluste
     await cluster.close()
     throw error
   }
+}
+
+async function startAll(nodes: readonly TestNode[]): Promise<void> {
+  const starts = nodes.map((node) => node.start())
+  // After a failure, the other nodes must finish starting before `close` can stop them.
+  await Promise.allSettled(starts)
+  await Promise.all(starts)
 }
 
 class RunningCluster implements Cluster {
@@ -176,7 +182,8 @@ class RunningCluster implements Cluster {
     applyRule(required(STRING), topic, 'leaderOf', 'topic')
     applyRule(required(INTEGER), partition, 'leaderOf', 'partition')
     let leader = -1
-    await this.#waitUntil(`${topic}-${partition} to have a leader`, async (weir) => {
+    await this.#waitUntil(`${topic}-${partition} to have a leader`, async () => {
+      const weir = await this.#client()
       const { partitions } = await weir.admin.describeTopic(topic)
       if (partitions[partition] === undefined) {
         throw weirError(
@@ -191,9 +198,10 @@ class RunningCluster implements Cluster {
   }
 
   ready(): Promise<void> {
-    return this.#waitUntil('every running broker to become active', async (weir) => {
+    return this.#waitUntil('every running broker to become active', async () => {
       const running = this.brokers.filter(({ state }) => state === 'running')
       if (running.some((node) => !node.isActive)) return false
+      const weir = await this.#client()
       const { brokers } = await weir.admin.describeCluster()
       return running.every(({ id }) =>
         brokers.some((broker) => broker.id === id && ['active', 'draining'].includes(broker.state))
@@ -232,13 +240,13 @@ class RunningCluster implements Cluster {
   /**
    * Polls until `condition` returns true. Tolerates WeirErrors, because requests may fail while the cluster changes.
    */
-  async #waitUntil(description: string, condition: (weir: Weir) => Promise<boolean>): Promise<void> {
+  async #waitUntil(description: string, condition: () => Promise<boolean>): Promise<void> {
     const clock = systemClock()
     const timers = systemTimers()
     const startedMs = clock.monotonicMs()
     for (;;) {
       try {
-        if (await condition(await this.#client())) return
+        if (await condition()) return
       } catch (error) {
         if (!(error instanceof WeirError)) throw error
         // If the test has emptied every controller's disk, the controllers have formed a new cluster.
