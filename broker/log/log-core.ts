@@ -35,6 +35,7 @@ export interface PartitionLogDependencies
   readonly quarantine: LoadDependencies['quarantine']
   readonly tailBudget: TailBudget
   readonly producerTable?: LoadDependencies['producerTable']
+  readonly abortedTable?: LoadDependencies['abortedTable']
   readonly remote?: {
     readonly openRemote: OpenRemoteRecords | undefined
     readonly checkRemote?: CheckRemote

@@ -34,6 +34,7 @@ import { LogScrubber, type ScrubSettings } from './repair/log-scrubber.ts'
 import { LogMaintenance } from './log-maintenance.ts'
 import type { PartitionLogDependencies } from './log-core.ts'
 import { PartitionLog } from './partition-log.ts'
+import type { AbortedTable } from './producer/aborted-table.ts'
 import type { ProducerTable } from './producer/producer-table.ts'
 import { Quarantine, type QuarantineLimits } from './quarantine/quarantine.ts'
 import { RetainedLogs } from './retained-logs.ts'
@@ -68,6 +69,8 @@ export interface LogManagerOptions {
   readonly tailCacheBytes: number
   /** Bounds the producers of all logs together. Default: only each log's own limit applies. */
   readonly producerTable?: ProducerTable
+  /** Bounds the aborted transactions of all logs together. Default: no limit. */
+  readonly abortedTable?: AbortedTable
   readonly checkpointIntervalMs: number
   readonly retentionCheckIntervalMs: number
   /** The free space below which produce requests are rejected, or -1 for automatic (log.min.free.bytes). */
@@ -446,6 +449,7 @@ export class LogManager {
       quarantine: this.#quarantine,
       tailBudget: this.tailBudget,
       producerTable: this.#options.producerTable,
+      abortedTable: this.#options.abortedTable,
       remote: this,
       holdSources: {
         refresh: (cleanup, end) =>

@@ -34,6 +34,7 @@ import type { FilePool } from './segment/file-pool.ts'
 import { LeaderEpochs } from './leader-epochs.ts'
 import { sweepClosedLog } from './leftover-sweep.ts'
 import type { LogConfig } from './log-config.ts'
+import type { AbortedTable } from './producer/aborted-table.ts'
 import { recoverProducers } from './producer/producer-recovery.ts'
 import { ProducerState } from './producer/producer-state.ts'
 import type { ProducerTable } from './producer/producer-table.ts'
@@ -59,6 +60,7 @@ export interface LoadDependencies {
   readonly files: FilePool
   readonly epochJournal: EpochJournal
   readonly producerTable?: ProducerTable | undefined
+  readonly abortedTable?: AbortedTable | undefined
   readonly quarantine: Pick<Quarantine, 'keep'>
   readonly clock: NodeClock
   readonly logger: Logger

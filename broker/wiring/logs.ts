@@ -6,6 +6,7 @@ import type { Ports } from '../../src/lib/ports.ts'
 import { idleBuffers } from '../log/buffer-pool.ts'
 import type { SegmentCleaning } from '../log/compaction/segment-cleaner.ts'
 import { LogManager } from '../log/log-manager.ts'
+import { AbortedTable } from '../log/producer/aborted-table.ts'
 import { ProducerTable } from '../log/producer/producer-table.ts'
 import type { MemoryBudget } from '../../src/lib/base/memory/memory-budget.ts'
 import { tailCacheBytes } from './memory.ts'
@@ -53,6 +54,8 @@ function openLogManager(
   const config = live.values
   const producerTable = new ProducerTable(memory.tables)
   memory.tables.add('producers', producerTable)
+  const abortedTable = new AbortedTable(memory.tables)
+  memory.tables.add('abortedTransactions', abortedTable)
   return LogManager.open({
     dir: config['data.dir'],
     nodeId: config['node.id'],
@@ -68,6 +71,7 @@ function openLogManager(
       return config['log.flush.concurrency']
     },
     producerTable,
+    abortedTable,
     journalBytes: config['log.journal.bytes'],
     get tailCacheBytes() {
       return tailCacheBytes(config, memory, live.processes)

@@ -10,6 +10,8 @@ import {
 
 const FIELDS = 4
 const GROWTH = 1.25
+/** The memory of one entry, including the spare capacity of its list. */
+export const ENTRY_BYTES_MAX = FIELDS * Float64Array.BYTES_PER_ELEMENT * GROWTH
 /** The number of entries that are objects at the same time while the list is encoded or decoded. */
 const PIECE_ENTRIES = 4_096
 const NO_FIELDS = new Float64Array(0)
@@ -71,7 +73,7 @@ export class AbortedList {
     if (end === to) return
     fields.copyWithin(end * FIELDS, to * FIELDS, this.#length * FIELDS)
     this.#length -= to - end
-    if (this.#length * FIELDS < fields.length / 2) this.#fields = fields.slice(0, this.#length * FIELDS)
+    if (this.#length * ENTRY_BYTES_MAX < fields.byteLength) this.#fields = fields.slice(0, this.#length * FIELDS)
   }
 
   /** Encodes the entries in [from, to) as a .txnindex file. The caller owns the returned bytes. */

@@ -12,6 +12,7 @@ import { writeSmallFile } from '../../../src/lib/storage/small-file.ts'
 import { readBytesOrEmpty } from '../../../src/lib/storage/unreadable-file.ts'
 import type { LogLocation } from '../clear-marker.ts'
 import { AbortedList } from './aborted-list.ts'
+import type { AbortedTable } from './aborted-table.ts'
 
 export interface CorruptTxnIndex {
   readonly path: string
@@ -19,10 +20,29 @@ export interface CorruptTxnIndex {
 }
 
 export class AbortedTransactions {
+  readonly topic: string
+  #table: AbortedTable | undefined
   /** The aborted transactions, ordered by marker offset. */
-  #all = new AbortedList()
+  readonly #all = new AbortedList()
   #generation = 0
   #lastChecksum: { readonly key: string; readonly value: number } | undefined
+
+  /** `table` counts the entries of all partitions. */
+  constructor(topic = '', table?: AbortedTable) {
+    this.topic = topic
+    this.#table = table
+  }
+
+  /** Leaves the broker's table, because the log is closed. The entries can still be read. */
+  release(): void {
+    this.#table?.record(this, 0)
+    this.#table = undefined
+  }
+
+  /** See `AbortedTable.findRejection`. */
+  findRejection(): string | undefined {
+    return this.#table?.findRejection(this)
+  }
 
   /**
    * A counter that changes whenever entries are removed. If the counter changes during a read of the log, this list may
@@ -38,8 +58,14 @@ export class AbortedTransactions {
 
   /** Adds an aborted transaction unless it is already listed. Duplicates occur when an abort marker is replayed. */
   add(aborted: AbortedTransaction): void {
-    if (aborted.lastOffset > (this.isEmpty ? -1 : this.#all.markerOffsetAt(this.#all.length - 1)))
-      this.#all.push(aborted)
+    if (aborted.lastOffset <= (this.isEmpty ? -1 : this.#all.markerOffsetAt(this.#all.length - 1))) return
+    this.#all.push(aborted)
+    this.#table?.record(this, this.#all.length)
+  }
+
+  #remove(from: number, to: number, isKept?: (entry: AbortedTransaction) => boolean): void {
+    this.#all.remove(from, to, isKept)
+    this.#table?.record(this, this.#all.length)
   }
 
   /** Encodes all entries in the format of an index file. */
@@ -58,7 +84,7 @@ export class AbortedTransactions {
 
   /** Removes the entries whose markers are at or after `offset`. A replay from that offset adds them again. */
   forgetFrom(offset: number): void {
-    this.#all.remove(this.#firstAt(offset), this.#all.length)
+    this.#remove(this.#firstAt(offset), this.#all.length)
     this.#lastChecksum = undefined
   }
 
@@ -116,7 +142,7 @@ export class AbortedTransactions {
     end: number,
     names?: readonly string[]
   ): Promise<readonly CorruptTxnIndex[]> {
-    this.#all = new AbortedList()
+    this.forgetFrom(0)
     this.#generation++
     const { disk } = location
     const corrupt: CorruptTxnIndex[] = []
@@ -179,7 +205,7 @@ export class AbortedTransactions {
   /** Removes the entries whose markers are before `start`, the base offset of the log's first segment. */
   async deleteBefore(location: LogLocation, start: number): Promise<void> {
     if (this.#all.length === 0) return
-    this.#all.remove(0, this.#firstAt(start))
+    this.#remove(0, this.#firstAt(start))
     this.#generation++
     await removeFiles(location, 0, start)
   }
@@ -192,7 +218,7 @@ export class AbortedTransactions {
   async compacted(location: LogLocation, base: number, end: number, markers: ReadonlySet<number>): Promise<void> {
     const [from, to] = [this.#firstAt(base), this.#firstAt(end)]
     if (from === to) return
-    this.#all.remove(from, to, ({ lastOffset }) => markers.has(lastOffset))
+    this.#remove(from, to, ({ lastOffset }) => markers.has(lastOffset))
     const hasEntries = this.#firstAt(end) > from
     this.#generation++
     await this.save(location, base, end)

@@ -40,6 +40,7 @@ import {
   type ProducerEntry
 } from '../../../src/lib/storage/producer-snapshot.ts'
 import type { ProducerChecksums } from '../../../src/lib/storage/replica-state.ts'
+import type { AbortedTable } from './aborted-table.ts'
 import { AbortedTransactions } from './aborted-transactions.ts'
 import { AwaitedBatches } from './awaited-batches.ts'
 import { EvictedProducers, type RetryTimestamps } from './evicted-producers.ts'
@@ -81,6 +82,8 @@ export type ProducerView = Readonly<Pick<TrackedProducer, 'epoch' | 'coordinator
 export interface ProducerStateOptions {
   /** The table that counts these producers, and evicts them. Default: none. */
   readonly producerTable?: ProducerTable | undefined
+  /** The table that counts the aborted transactions, and limits them. Default: none. */
+  readonly abortedTable?: AbortedTable | undefined
   readonly topic?: string
   /** The limit for this partition, at least 1. */
   readonly maxProducers?: number
@@ -109,7 +112,7 @@ export class ProducerState implements TableMember {
   /** The latest of the derived ids in `#producers`, keyed by family. See producer-generations.ts. */
   #latestGenerations: Map<number, number> | undefined
   readonly transactions: OpenTransactions
-  readonly aborted = new AbortedTransactions()
+  readonly aborted: AbortedTransactions
   /** See `CopyConfig.firstLocalEpoch`. It is 0 if no batch is a copy. */
   firstLocalEpoch = 0
   /** The offset of the newest snapshot file, or 0 if there is none. */
@@ -123,17 +126,19 @@ export class ProducerState implements TableMember {
   /** Transaction outcomes are unknown from this offset onward, because a replay skipped corrupt batches. */
   #unknownFrom: number | undefined
 
-  constructor({ maxProducers = PRODUCERS_MAX, producerTable, topic = '' }: ProducerStateOptions = {}) {
+  constructor({ abortedTable, maxProducers = PRODUCERS_MAX, producerTable, topic = '' }: ProducerStateOptions = {}) {
     this.topic = topic
     this.#maxProducers = maxProducers
     this.#table = producerTable
     this.transactions = new OpenTransactions(producerTable)
+    this.aborted = new AbortedTransactions(topic, abortedTable)
   }
 
-  /** Leaves the broker's table, because the log is closed. The state can still be read. */
+  /** Leaves the broker's tables, because the log is closed. The state can still be read. */
   release(): void {
     this.#awaited?.expire(Infinity)
     this.transactions.release()
+    this.aborted.release()
     this.#table?.remove(this, this.#bytes)
     this.#table = undefined
   }
@@ -280,9 +285,25 @@ export class ProducerState implements TableMember {
    * producer's state may have expired, and some clients never recover from a rejection. However, if an earlier batch of
    * that producer was rejected with a retriable error, that batch must be resent first (see `expectRetry`).
    *
-   * Fails with UNKNOWN_PRODUCER_ID if the batch may be the retry of a batch whose producer was evicted.
+   * Fails with UNKNOWN_PRODUCER_ID if the batch may be the retry of a batch whose producer was evicted, and with
+   * KAFKA_STORAGE_ERROR if it would begin a transaction for which the broker has no memory.
    */
   check(bytes: Uint8Array, at: number, nowMs: number, options: CheckOptions = {}): Result<DuplicateBatch | undefined> {
+    const checked = this.#checkProducer(bytes, at, nowMs, options)
+    if (!checked.ok || checked.value !== undefined) return checked
+    if (!isTransactional(bytes, at) || isControl(bytes, at)) return APPEND
+    const rejection = this.transactions.has(producerId(bytes, at)) ? undefined : this.aborted.findRejection()
+    if (rejection === undefined) return APPEND
+    this.expectRetry(bytes, at, nowMs)
+    return err('KAFKA_STORAGE_ERROR', rejection, 'retry when old segments have been deleted, or raise that limit')
+  }
+
+  #checkProducer(
+    bytes: Uint8Array,
+    at: number,
+    nowMs: number,
+    options: CheckOptions
+  ): Result<DuplicateBatch | undefined> {
     const id = producerId(bytes, at)
     if (id < 0 || isControl(bytes, at)) return APPEND
     const first = baseSequence(bytes, at)

@@ -3,8 +3,8 @@
 // is safe.
 
 import { Heap } from '../../../src/lib/base/heap.ts'
-import { getOrCreate } from '../../../src/lib/base/maps.ts'
 import type { ClientTable, MaySee, TableBudget } from '../../../src/lib/base/memory/table-budget.ts'
+import { describeLargestTopic } from './largest-topic.ts'
 import { PRODUCER_BYTES_MAX, UNKNOWN_MS } from './tracked-producer.ts'
 
 /** Bounds the size of a partition's snapshot, which is encoded without yielding. */
@@ -58,13 +58,7 @@ export class ProducerTable implements ClientTable {
   }
 
   describeCause(maySee: MaySee): string | undefined {
-    const counts = new Map<string, { count: number }>()
-    for (const { count, topic } of this.#members) getOrCreate(counts, topic, () => ({ count: 0 })).count += count
-    const [largest] = [...counts].sort(([, a], [, b]) => b.count - a.count)
-    if (largest === undefined) return undefined
-    const [topic, { count }] = largest
-    const name = maySee('describeTopic', topic) ? `topic ${topic}` : 'a topic that this user may not describe'
-    return `${Math.floor((100 * count) / this.entries)}% are in ${name}`
+    return describeLargestTopic(this.#members, maySee)
   }
 
   /** Must be called for each change of a member's producers, after the change. */

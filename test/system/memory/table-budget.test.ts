@@ -16,8 +16,9 @@ function noticesOf(budget: TableBudget): string[] {
 }
 
 describe('the table budget', () => {
-  it('gives all tables together at most half of the budget, and half of the heap', () => {
-    expect(Object.values(CLIENT_TABLES).reduce((sum, { share }) => sum + share, 0)).to.be.at.most(SHARES_TOTAL)
+  it('gives the tables in the heap at most half of the budget, and half of the heap', () => {
+    const inHeap = Object.values(CLIENT_TABLES).filter((table) => !('isOutsideHeap' in table))
+    expect(inHeap.reduce((sum, { share }) => sum + share, 0)).to.be.at.most(SHARES_TOTAL)
     const { share } = CLIENT_TABLES.producers
     expect(new TableBudget(32 * MIB).limitBytes('producers')).to.equal(share * MIB)
     expect(new TableBudget(2048 * MIB, tableMemory(0, 96 * MIB)).limitBytes('producers')).to.equal(share * MIB)

@@ -1,6 +1,7 @@
 // A complete cluster that runs on virtual time. It uses the real controller, broker and SDK code with a simulated
 // clock, disk and network.
 
+import type { TableName } from '../../../src/lib/base/memory/table-budget.ts'
 import { getOrCreate } from '../../../src/lib/base/maps.ts'
 import { votersIn } from '../../../controller/quorum/quorum-members.ts'
 import type { Membership } from '../../../controller/raft/types.ts'
@@ -50,6 +51,8 @@ export class SimCluster {
   readonly machines = new Map<string, SimNode>()
   /** The cluster as the checkers see it. It includes retired nodes, whose earlier acknowledgments still count. */
   readonly observed: ObservedCluster
+  /** Replaces the shares of the brokers' tables. A change applies at once. */
+  readonly tableLimitBytes: Partial<Record<TableName, number>> = {}
   readonly #options: SimClusterOptions
   readonly #allControllers: SimNode[] = []
   readonly #clones = new Set<SimNode>()
@@ -65,6 +68,7 @@ export class SimCluster {
     this.network = options.beside?.network ?? new SimNetwork(world)
     this.prefix = options.beside?.prefix ?? ''
     this.#options = options
+    if (options.producerBytes !== undefined) this.tableLimitBytes.producers = options.producerBytes
     const numbers = (count: number) => Array.from({ length: count }, (_, index) => index + 1)
     const members = numbers(options.controllers ?? 3).map((id) => ({
       id,
@@ -137,7 +141,7 @@ export class SimCluster {
   }
 
   #addBroker(id: number): SimNode {
-    const { brokerConfig, hasRacks, producerBytes } = this.#options
+    const { brokerConfig, hasRacks } = this.#options
     const name = `${this.prefix}b${id}`
     const flags = {
       ...this.#flags(name, id),
@@ -151,7 +155,7 @@ export class SimCluster {
       this.world,
       this.network,
       name,
-      { kind: 'broker', config, producerBytes },
+      { kind: 'broker', config, tableLimitBytes: this.tableLimitBytes },
       this.machineOf(this.hostOf(id) ?? name)
     )
     this.#register(node)

@@ -10,6 +10,7 @@ import type { ActiveController } from '../../../controller/active-controller.ts'
 import type { BrokerSessions } from '../../../controller/failover/broker-sessions.ts'
 import type { RaftDriver } from '../../../controller/quorum/raft-driver.ts'
 import { startController, type RunningController } from '../../../controller/server.ts'
+import type { TableMemory } from '../../../src/lib/base/memory/table-budget.ts'
 import type { BrokerConfig, ControllerConfig } from '../../../src/lib/config/keys.ts'
 import type { Logger, Ports } from '../../../src/lib/ports.ts'
 import { BufferedDisk } from './buffered-disk.ts'
@@ -55,7 +56,7 @@ export interface ControllerInternals {
 }
 
 export type NodeProgram =
-  | { readonly kind: 'broker'; readonly config: BrokerConfig; readonly producerBytes?: number | undefined }
+  | { readonly kind: 'broker'; readonly config: BrokerConfig; readonly tableLimitBytes?: TableMemory['limitBytes'] }
   | { readonly kind: 'controller'; readonly config: ControllerConfig }
 
 export interface NodeMachine {
@@ -352,7 +353,7 @@ export class SimNode {
     const [world, program, ports] = [this.#world, this.#program, this.#ports(lifetime)]
     if (program.kind === 'broker') {
       return startBroker(program.config, ports, {
-        ...(program.producerBytes !== undefined && { tableLimitBytes: { producers: program.producerBytes } }),
+        tableLimitBytes: program.tableLimitBytes,
         recompress: simRecompression(world, lifetime),
         observe: (internals) => {
           if (!lifetime.alive) return

@@ -3,8 +3,10 @@
 // Unlike a cache, a table holds state that cannot be read again, so each has its own rule for what it may evict.
 
 interface TableDeclaration {
-  /** The table's limit in 32nds of the budget. All shares together are at most `SHARES_TOTAL`. */
+  /** The table's limit in 32nds of the budget. The shares in the heap are at most `SHARES_TOTAL` together. */
   readonly share: number
+  /** True if the entries are outside the JavaScript heap. The share then comes on top of `SHARES_TOTAL`. */
+  readonly isOutsideHeap?: boolean
   /** The plural for its entries in messages. */
   readonly noun: string
   /** The setting that also limits the number of entries. */
@@ -52,6 +54,14 @@ export const CLIENT_TABLES = {
     setting: 'group.share.max.share.sessions',
     whenFull: 'Kafka share consumers wait for a new session. A session ends with its connection',
     remedy: 'use fewer Kafka share consumers'
+  },
+  abortedTransactions: {
+    share: 2,
+    isOutsideHeap: true,
+    noun: 'aborted transactions',
+    whenFull: 'New transactions wait in the partitions that [have the most](#aborted-transactions)',
+    remedy:
+      'fix the producer that keeps aborting, and delete old segments with a shorter retention or `weir topic trim`'
   }
 } as const satisfies Record<string, TableDeclaration>
 

@@ -13,6 +13,7 @@ import { Script } from '../script.ts'
 import { expectSoon, findUnderReplicated, resumeAll, type SimReport, type SimulateOptions } from '../simulate.ts'
 import { TRUSTED_ROLLBACK } from '../checkers/raft-safety.ts'
 import { Violation, World } from '../world.ts'
+import { limitAbortedTransactions } from './aborted-limit.ts'
 import { RestoreRun } from './bucket/restore-run.ts'
 import { CheckedCluster } from './checked-cluster.ts'
 import { injectDirectedLoss } from './directed-loss.ts'
@@ -139,6 +140,7 @@ async function runPhases(source: CheckedCluster, nemesis: Nemesis, onRecovered: 
   const operations = new Operations(swarm, admin)
   await operations.setUp()
   const prober = new Prober(swarm)
+  const liftAbortedLimit = limitAbortedTransactions(swarm)
   start('admin', () => operations.run())
   start('prober', () => prober.run())
   for (const [name, feature, run] of CLIENTS) {
@@ -154,6 +156,7 @@ async function runPhases(source: CheckedCluster, nemesis: Nemesis, onRecovered: 
   if (swarm.has('swapped addresses')) void swapAddresses(swarm, nemesis)
   await nemesis.run(losses)
   nemesis.heal()
+  liftAbortedLimit()
   // Without checksums the damage may be permanent.
   if (losses.isUnprotected) return checkSpared(swarm, losses)
   if (cluster.hasSharedHosts) swarm.used('shared hosts')

@@ -1,0 +1,68 @@
+// Runs a producer that aborts in a loop against brokers with room for few aborted transactions.
+
+import { expect } from 'chai'
+
+import { ENTRY_BYTES_MAX } from '../../../broker/log/producer/aborted-list.ts'
+import type { Weir } from '../../../src/client/types.ts'
+import { ClusterCheckers } from './checkers/cluster-checkers.ts'
+import { SimCluster } from './cluster.ts'
+import { drain, produce } from './scenario-records.ts'
+import { World } from './world.ts'
+
+const CAPACITY = 20
+const ABORT = new Error('the application aborts')
+
+/** Returns a function that runs one transaction, and resolves with 'commit', 'abort' or the error. */
+function transactions(weir: Weir, topic: string) {
+  const producer = weir.producer({ transactionalId: topic, lingerMs: 0, deliveryTimeoutMs: 3_000 })
+  return (ending: 'commit' | 'abort') =>
+    producer
+      .transaction(async (transaction) => {
+        await transaction.send({ topic, value: ending })
+        if (ending === 'abort') throw ABORT
+        return ending
+      })
+      .catch((error: unknown) => (error === ABORT ? 'abort' : String(error)))
+}
+
+describe('a producer that aborts in a loop', () => {
+  it('is stopped at the limit, in its own partition, until its segments are deleted', async () => {
+    const world = new World(1)
+    await world.run(async () => {
+      const cluster = new SimCluster(world, { brokerConfig: { 'log.retention.check.interval.ms': '500' } })
+      cluster.tableLimitBytes.abortedTransactions = CAPACITY * ENTRY_BYTES_MAX
+      const checkers = new ClusterCheckers(cluster)
+      const tables = () => cluster.brokers.map(({ broker }) => broker!.memory.tables)
+      const usage = () => tables().map((one) => one.usage.find(({ table }) => table === 'abortedTransactions'))
+      const entries = () => usage().map((one) => one?.entries)
+      cluster.start()
+      await world.until(() => cluster.isFullyUp, 10_000)
+      const weir = await cluster.connect({ name: 'client' })
+      for (const name of ['loop', 'steady']) {
+        await weir.admin.createTopic({ name, partitions: 1, replicationFactor: 3 })
+        await weir.admin.waitForTopic(name, 10_000)
+      }
+      const [loop, steady] = [transactions(weir, 'loop'), transactions(weir, 'steady')]
+
+      let outcome = 'abort'
+      for (let count = 0; outcome === 'abort' && count < 3 * CAPACITY; count++) outcome = await loop('abort')
+      expect(outcome).to.match(/partition has 20 aborted transactions.*memory\.budget\.bytes/)
+      expect(entries()).to.deep.equal([CAPACITY, CAPACITY, CAPACITY])
+      expect(usage().filter((one) => one!.rejections > 0)).to.have.length(1)
+      for (const one of tables())
+        expect(one.describeFull(() => true).map(({ cause }) => cause)).to.deep.equal(['100% are in topic loop'])
+
+      expect([await steady('abort'), await steady('commit')]).to.deep.equal(['abort', 'commit'])
+      await produce(weir, 'loop', ['plain'])
+      const committed = weir.consumer({ topics: ['loop', 'steady'], from: 'start', isolation: 'read_committed' })
+      expect(await drain(committed)).to.have.members(['plain', 'commit'])
+      await committed.close()
+
+      await weir.admin.trimPartition({ topic: 'loop', partition: 0 }, 'end')
+      await world.sleep(5_000)
+      expect(entries()).to.deep.equal([1, 1, 1])
+      expect(await loop('commit')).to.equal('commit')
+      checkers.checkAtEnd()
+    })
+  })
+})
