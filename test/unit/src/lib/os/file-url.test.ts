@@ -1,7 +1,7 @@
 // Tests the conversion between directories and the `file:` URLs of buckets.
 
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 
@@ -28,7 +28,7 @@ describe('the URL of a directory', () => {
   })
 
   it('is valid and reversible for any name', () => {
-    const name = fc.string({ unit: fc.constantFrom(...'aC.|:%2eF#?\\ \n\u0085é'), minLength: 1 })
+    const name = fc.string({ unit: fc.constantFrom(...'aC.|:%2eF#?\\ \n\u0085é'.split('')), minLength: 1 })
     const names = fc.array(
       name.filter((one) => !/^\.\.?$/.test(one)),
       { minLength: 1, maxLength: 3 }
