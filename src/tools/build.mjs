@@ -1,7 +1,7 @@
 // Builds the project without a shell or make, so that npm can build it on every platform. It runs before the compiler,
 // and is therefore JavaScript.
 //
-//   --install    first installs the dependencies, if they are missing or older than the lock file
+//   --install    only installs the dependencies, if they are missing or older than the lock file
 //   --commonjs   also writes the CommonJS copy, which only the package needs
 
 /// <reference types="node" />
@@ -44,12 +44,17 @@ function removeStaleOutput(dir) {
   }
 }
 
+/** @param {boolean} hasCommonJs */
+function build(hasCommonJs) {
+  runScript('node_modules/typescript/bin/tsc')
+  for (const dir of SOURCE_DIRS) removeStaleOutput(dir)
+  for (const file of EXECUTABLES) chmodSync(file, 0o755)
+  runScript('dist/src/tools/bundle/main.js')
+  runScript('dist/src/tools/console/main.js')
+  if (hasCommonJs) runScript('dist/src/tools/commonjs/main.js')
+}
+
 const { values } = parseArgs({ options: { install: { type: 'boolean' }, commonjs: { type: 'boolean' } } })
 process.chdir(fileURLToPath(new URL('../../', import.meta.url)))
 if (values.install) installDependencies()
-runScript('node_modules/typescript/bin/tsc')
-for (const dir of SOURCE_DIRS) removeStaleOutput(dir)
-for (const file of EXECUTABLES) chmodSync(file, 0o755)
-runScript('dist/src/tools/bundle/main.js')
-runScript('dist/src/tools/console/main.js')
-if (values.commonjs) runScript('dist/src/tools/commonjs/main.js')
+else build(values.commonjs === true)

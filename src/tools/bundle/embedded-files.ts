@@ -11,6 +11,10 @@ import { parseDefinitions } from '../../lib/rpc/proto-files.ts'
 import { builtPath, repoPath } from '../paths.ts'
 import { replaceFile } from './replace-file.ts'
 
+/** The gzip header names the operating system. With a fixed value, every platform builds the same scripts. */
+const GZIP_SYSTEM_AT = 9
+const GZIP_UNIX = 3
+
 /** Embeds the files, and resolves with the paths of those that come from third-party packages. */
 export async function embedFiles(): Promise<readonly string[]> {
   embedProtos()
@@ -24,7 +28,9 @@ function embedProtos(): void {
 
 async function embedZstd(): Promise<readonly string[]> {
   const directory = dirname(createRequire(import.meta.url).resolve('@bokuweb/zstd-wasm'))
-  const wasm = gzipSync(readFileSync(join(directory, 'zstd.wasm'))).toString('base64')
+  const compressed = gzipSync(readFileSync(join(directory, 'zstd.wasm')))
+  compressed[GZIP_SYSTEM_AT] = GZIP_UNIX
+  const wasm = compressed.toString('base64')
   const { metafile, outputFiles } = await build({
     stdin: {
       resolveDir: directory,
