@@ -92,7 +92,7 @@ async function writeCache(path: string, sourceHash: Hash, script: Script): Promi
     // Create the file first, to skip the expensive serialization if the directory is not writable.
     await writeFile(temporary, '', { mode: 0o644 })
     const code = script.createCachedData()
-    await writeFile(temporary, [digestOf(sourceHash, code), code])
+    await writeFile(temporary, Buffer.concat([digestOf(sourceHash, code), code]))
     await rename(temporary, path)
   } catch (error) {
     if (errnoOf(error) === undefined) throw error

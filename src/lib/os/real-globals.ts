@@ -51,9 +51,10 @@ export const Date = realDate()
 const isNowReal = Date.now.name === 'now' && String(Date.now).includes('[native code]')
 const dateNow = isNowReal ? Date.now : () => new Date().getTime()
 
-// Fakes replace the object, or shadow the method of its prototype.
+// Fakes replace the object, or shadow the method of its prototype. Bun has the method on the object itself.
 const { performance } = builtinModule('node:perf_hooks')
-const performanceNow = (Object.getPrototypeOf(performance) as typeof performance).now.bind(performance)
+const inherited = Object.getPrototypeOf(performance) as Partial<typeof performance>
+const performanceNow = (inherited.now ?? performance.now).bind(performance)
 
 export {
   dateNow as 'Date.now',

@@ -145,9 +145,10 @@ export function parallelFiles(runner: Runner, extension: string, count: number):
     const { startCluster } = ${runner.load('weir/testing')}
     ${ROUND_TRIP}
     const { scheduler } = ${runner.load('node:timers/promises')}
+    const pause = () => Object.getPrototypeOf(scheduler).wait.call(scheduler, 1)
     const handles = () => process.getActiveResourcesInfo().filter((kind) => /TCP|UDP|Process|Timeout/.test(kind)).length
     test('has its own cluster', async () => {
-      await scheduler.wait(1)
+      await pause()
       const before = handles()
       const cluster = await startCluster({ ${TOPICS} })
       try {
@@ -160,7 +161,7 @@ export function parallelFiles(runner: Runner, extension: string, count: number):
         await cluster.close()
       }
       // A socket's handle is released a few turns of the event loop after it has closed.
-      for (let turn = 0; turn < 50 && handles() > before; turn++) await scheduler.wait(1)
+      for (let turn = 0; turn < 50 && handles() > before; turn++) await pause()
       assert(handles() <= before, process.getActiveResourcesInfo().join())
     })`
   return Object.fromEntries(
