@@ -11,7 +11,7 @@ const file = fs.statSync(link, { throwIfNoEntry: false })
 const unwritten = new Uint8Array(TO - FROM).fill(1)
 
 function touchesBlock(fd, position, length) {
-  return position < TO && position + length > FROM && unwritten.includes(1) && fs.fstatSync(fd).ino === file.ino
+  return position < TO && position + length > FROM && unwritten.includes(1) && fs.fstatSync(Number(fd)).ino === file.ino
 }
 
 function ioError() {
@@ -31,7 +31,7 @@ function recordWrite(fd, position, length) {
 
 if (file !== undefined) {
   intercept('read', (read, fd, ...[, , length, position, done]) =>
-    touchesBlock(fd, position, length) ? process.nextTick(done, ioError()) : read()
+    touchesBlock(fd, position, length) ? process.nextTick(() => done(ioError())) : read()
   )
   intercept('readSync', (read, fd, ...[, , length, position]) => {
     if (touchesBlock(fd, position, length)) throw ioError()

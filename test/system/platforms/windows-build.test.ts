@@ -1,7 +1,7 @@
 // Tests that the sources build and install without a Unix shell or Unix tools.
 
 import { expect } from 'chai'
-import { mkdirSync, readdirSync, readFileSync, symlinkSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 
@@ -71,7 +71,10 @@ describe('building without a Unix shell @slow', function () {
     const project = new Project(newDirectory())
     project.write({ 'package.json': '{}\n' })
     mkdirSync(project.path('bin'))
-    for (const program of ['node', 'npm', 'git']) symlinkSync(pathOf(program)!, project.path('bin', program))
+    for (const program of ['node', 'npm']) symlinkSync(pathOf(program)!, project.path('bin', program))
+    // Git keeps the tools that it needs itself, as Git for Windows does.
+    const git = `#!/bin/sh\nPATH='${process.env['PATH']}' exec git "$@"\n`
+    writeFileSync(project.path('bin/git'), git, { mode: 0o755 })
     // npm needs a shell for scripts. Here it can run only its built-in commands.
     const env = { PATH: project.path('bin'), npm_config_script_shell: pathOf('sh')! }
     const url = `git+${pathToFileURL(await snapshot(newDirectory())).href}`
