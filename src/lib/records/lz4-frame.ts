@@ -8,8 +8,8 @@ export const LZ4_MAGIC = 0x04224d18
 const VERSION = 1
 export const BLOCK_CHECKSUM_BIT = 0x10
 export const CONTENT_SIZE_BIT = 0x08
-const CONTENT_CHECKSUM_BIT = 0x04
-const INDEPENDENT_BIT = 0x20
+export const CONTENT_CHECKSUM_BIT = 0x04
+export const INDEPENDENT_BIT = 0x20
 const DICTIONARY_BIT = 0x01
 const MIN_MATCH = 4
 /**

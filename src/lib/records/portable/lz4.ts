@@ -1,10 +1,20 @@
 // LZ4 frames in JavaScript, for programs that run without the native package.
 
-import { BLOCK_CHECKSUM_BIT, CONTENT_SIZE_BIT, lz4ContentSize } from '../lz4-frame.ts'
+import {
+  BLOCK_CHECKSUM_BIT,
+  CONTENT_CHECKSUM_BIT,
+  CONTENT_SIZE_BIT,
+  INDEPENDENT_BIT,
+  lz4ContentSize
+} from '../lz4-frame.ts'
 import { findMatches, InputBuffer, MIN_MATCH, Lz77Output } from './lz77.ts'
+import { xxHash32 } from './xxhash32.ts'
 
 /** The frame header: magic number, flags (version 1, independent blocks), 64 KiB block size, and header checksum. */
 const HEADER = Uint8Array.of(0x04, 0x22, 0x4d, 0x18, 0x60, 0x40, 0x82)
+const MAGIC_BYTES = 4
+/** The bits of the first two bytes of the descriptor that must be zero. */
+const RESERVED_BITS = 0x028f
 const BLOCK_BYTES = 64 * 1024
 /** This bit is set in the size field of an uncompressed block. */
 const STORED_BIT = 0x80000000
@@ -48,23 +58,43 @@ function writeLongLength(output: Lz77Output, length: number): void {
 }
 
 /**
- * Decompresses a frame whose size the caller has already checked. The frame's checksums are not verified, because the
- * batch has its own checksum.
+ * Decompresses a frame whose size the caller has already checked. It rejects what the native package rejects, because
+ * a broker must not store a batch that consumers cannot read.
  */
 export function decompressLz4(frame: Uint8Array): Uint8Array {
-  const output = new Lz77Output(lz4ContentSize(frame, Infinity))
-  const flags = frame[4]!
-  const input = new InputBuffer(frame.subarray(HEADER.length + ((flags & CONTENT_SIZE_BIT) === 0 ? 0 : 8)))
-  for (let size = input.littleEndian(4); size !== 0; size = input.littleEndian(4)) {
-    if (size >= STORED_BIT) output.literals(input.take(size - STORED_BIT))
-    else decompressBlock(new InputBuffer(input.take(size)), output)
-    if ((flags & BLOCK_CHECKSUM_BIT) !== 0) input.take(4)
+  const contentBytes = lz4ContentSize(frame, Infinity)
+  const output = new Lz77Output(contentBytes)
+  const input = new InputBuffer(frame.subarray(MAGIC_BYTES))
+  const flags = readDescriptor(input, contentBytes)
+  const verify = (bit: number, bytes: Uint8Array, what: string) => {
+    if ((flags & bit) !== 0 && input.littleEndian(4) !== xxHash32(bytes)) throw new Error(`wrong LZ4 ${what} checksum`)
   }
+  for (let size = input.littleEndian(4); size !== 0; size = input.littleEndian(4)) {
+    const block = input.take(size % STORED_BIT)
+    verify(BLOCK_CHECKSUM_BIT, block, 'block')
+    if ((flags & INDEPENDENT_BIT) !== 0) output.startBlock()
+    if (size >= STORED_BIT) output.literals(block)
+    else decompressBlock(new InputBuffer(block), output)
+  }
+  verify(CONTENT_CHECKSUM_BIT, output.written, 'content')
   return output.written
 }
 
+/** Verifies the frame descriptor, and returns its flags. */
+function readDescriptor(input: InputBuffer, contentBytes: number): number {
+  const [flags, sizeCode] = [input.byte(), input.byte()]
+  if ((((flags << 8) | sizeCode) & RESERVED_BITS) !== 0) throw new Error('the LZ4 frame has reserved bits set')
+  const size = input.take((flags & CONTENT_SIZE_BIT) === 0 ? 0 : 8)
+  const checksum = (xxHash32(Uint8Array.of(flags, sizeCode, ...size)) >>> 8) & 255
+  if (input.byte() !== checksum) throw new Error('wrong LZ4 header checksum')
+  const declared = size.length === 0 ? contentBytes : new InputBuffer(size).littleEndian(8)
+  if (declared !== contentBytes) throw new Error(`LZ4 frame expands to ${contentBytes} bytes, but declares ${declared}`)
+  return flags
+}
+
+/** A block must end with literals. */
 function decompressBlock(input: InputBuffer, output: Lz77Output): void {
-  while (!input.isAtEnd) {
+  for (;;) {
     const token = input.byte()
     output.literals(input.take(readLength(input, token >> 4)))
     if (input.isAtEnd) return

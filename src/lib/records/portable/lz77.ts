@@ -39,6 +39,7 @@ export function findMatches(
 export class Lz77Output {
   readonly #bytes: Uint8Array
   #length = 0
+  #blockStart = 0
 
   constructor(capacity: number) {
     this.#bytes = new Uint8Array(capacity)
@@ -60,9 +61,14 @@ export class Lz77Output {
     this.#bytes.set(bytes, this.#reserve(bytes.length))
   }
 
+  /** Forbids matches that refer to the output so far. */
+  startBlock(): void {
+    this.#blockStart = this.#length
+  }
+
   /** Copies byte by byte, since a match may overlap its own output. */
   match(distance: number, length: number): void {
-    if (distance < 1 || distance > this.#length)
+    if (distance < 1 || distance > this.#length - this.#blockStart)
       throw new Error(`match distance ${distance} is outside the decompressed data`)
     const bytes = this.#bytes
     for (let at = this.#reserve(length); at < this.#length; at++) bytes[at] = bytes[at - distance]!

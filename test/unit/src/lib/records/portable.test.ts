@@ -10,6 +10,7 @@ import { lz4ContentSize } from '../../../../../src/lib/records/lz4-frame.ts'
 import { portableCrc32c } from '../../../../../src/lib/records/portable/crc32c.ts'
 import { compressLz4, decompressLz4 } from '../../../../../src/lib/records/portable/lz4.ts'
 import { compressSnappy, decompressSnappy } from '../../../../../src/lib/records/portable/snappy.ts'
+import { xxHash32 } from '../../../../../src/lib/records/portable/xxhash32.ts'
 
 const random = seededRandom(1)
 const SIZES = [...Array.from({ length: 70 }, (_, size) => size), 270, 274, 275, 4_096, 65_535, 65_536, 65_537, 200_000]
@@ -18,6 +19,16 @@ const SAMPLES = SIZES.flatMap((length) =>
   [1, 3, 256].map((alphabet) => Buffer.from(Uint8Array.from({ length }, () => random.below(alphabet))))
 )
 const TEXT = Buffer.from(Array.from({ length: 2_000 }, (_, index) => `{"flight":${index},"origin":"OAK"}`).join())
+
+const CHECKSUMS = { blockChecksums: true, contentChecksum: true }
+
+function outcomeOf(decompress: (bytes: Buffer) => Uint8Array | string, bytes: Buffer): string {
+  try {
+    return Buffer.from(decompress(bytes)).toString('hex')
+  } catch {
+    return 'rejected'
+  }
+}
 
 function expectSame(actual: Uint8Array | string, expected: Buffer): void {
   expect(expected.equals(actual as Uint8Array), `${expected.length} bytes`).to.equal(true)
@@ -39,47 +50,47 @@ describe('JavaScript fallbacks', () => {
     expect(compressLz4(TEXT).length).to.be.below(TEXT.length / 3)
   })
 
-  it('read LZ4 with linked blocks, a content size and checksums', () => {
-    const checksum = [0, 0, 0, 0]
-    const frame = Uint8Array.of(
-      0x04,
-      0x22,
-      0x4d,
-      0x18,
-      0x5c,
-      0x40,
-      9,
-      0,
-      0,
-      0,
-      0,
-      0,
-      0,
-      0,
-      0,
-      4,
-      0,
-      0,
-      0x80,
-      ...Buffer.from('abcd'),
-      ...checksum,
-      5,
-      0,
-      0,
-      0,
-      0x00,
-      4,
-      0,
-      0x10,
-      0x65,
-      ...checksum,
-      0,
-      0,
-      0,
-      0,
-      ...checksum
-    )
-    expectSame(decompressLz4(frame), Buffer.from('abcdabcde'))
+  it('read LZ4 with linked blocks and a content size, and reject what contradicts the descriptor', () => {
+    const frameOf = (flags: number, size: number) => {
+      const descriptor = Uint8Array.of(flags, 0x40, size, 0, 0, 0, 0, 0, 0, 0)
+      const blocks = Buffer.from('04000080' + '61626364' + '05000000' + '0004001065' + '00000000', 'hex')
+      return Buffer.concat([
+        Buffer.from('04224d18', 'hex'),
+        descriptor,
+        Uint8Array.of(xxHash32(descriptor) >>> 8),
+        blocks
+      ])
+    }
+    for (const decompress of [decompressFrameSync, decompressLz4]) {
+      expectSame(decompress(frameOf(0x48, 9)), Buffer.from('abcdabcde'))
+      expect(() => decompress(frameOf(0x48, 8)), 'wrong size').to.throw()
+      expect(() => decompress(frameOf(0x68, 9)), 'independent blocks').to.throw()
+      expect(() => decompress(frameOf(0x4a, 9)), 'reserved bit').to.throw()
+    }
+  })
+
+  it('verify the checksums of LZ4', () => {
+    for (const sample of SAMPLES) expectSame(decompressLz4(compressFrameSync(sample, CHECKSUMS)), sample)
+  })
+
+  it('accept and reject the same data as the native packages after any bit flips', () => {
+    const content = TEXT.subarray(0, 120)
+    const nativeLz4 = (frame: Buffer) => {
+      lz4ContentSize(frame, 1_000)
+      return decompressFrameSync(frame)
+    }
+    const cases = [
+      [compressFrameSync(content), nativeLz4, decompressLz4],
+      [compressFrameSync(content, CHECKSUMS), nativeLz4, decompressLz4],
+      [compressSync(content), uncompressSync, decompressSnappy]
+    ] as const
+    for (const [bytes, native, portable] of cases) {
+      for (let bit = 0; bit < 8 * bytes.length; bit++) {
+        const flipped = Buffer.from(bytes)
+        flipped[bit >> 3]! ^= 1 << (bit & 7)
+        expect(outcomeOf(portable, flipped), flipped.toString('hex')).to.equal(outcomeOf(native, flipped))
+      }
+    }
   })
 
   it('write Snappy that the native package can read, and read what it writes', () => {
