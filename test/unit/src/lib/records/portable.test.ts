@@ -53,7 +53,7 @@ describe('JavaScript fallbacks', () => {
   it('read LZ4 with linked blocks and a content size, and reject what contradicts the descriptor', () => {
     const frameOf = (flags: number, size: number) => {
       const descriptor = Uint8Array.of(flags, 0x40, size, 0, 0, 0, 0, 0, 0, 0)
-      const blocks = Buffer.from('04000080' + '61626364' + '05000000' + '0004001065' + '00000000', 'hex')
+      const blocks = Buffer.from('040000806162636405000000000400106500000000', 'hex')
       return Buffer.concat([
         Buffer.from('04224d18', 'hex'),
         descriptor,
