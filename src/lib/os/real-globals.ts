@@ -53,8 +53,8 @@ const dateNow = isNowReal ? Date.now : () => new Date().getTime()
 
 // Fakes replace the object, or shadow the method of its prototype. Bun has the method on the object itself.
 const { performance } = builtinModule('node:perf_hooks')
-const inherited = Object.getPrototypeOf(performance) as Partial<typeof performance>
-const performanceNow = (inherited.now ?? performance.now).bind(performance)
+const inherited = Object.getPrototypeOf(performance) as typeof performance
+const performanceNow = (Object.hasOwn(inherited, 'now') ? inherited : performance).now.bind(performance)
 
 export {
   dateNow as 'Date.now',
