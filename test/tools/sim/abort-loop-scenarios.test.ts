@@ -4,8 +4,14 @@ import { expect } from 'chai'
 
 import { ENTRY_BYTES_MAX } from '../../../broker/log/producer/aborted-list.ts'
 import type { Weir } from '../../../src/client/types.ts'
+import { errorName } from '../../../src/lib/base/error-code.ts'
+import { findCoordinator } from '../../../src/lib/kafka/messages/group-messages.ts'
+import { initProducerId } from '../../../src/lib/kafka/messages/record-messages.ts'
+import { endTxn, txnOffsetCommit } from '../../../src/lib/kafka/messages/transaction-messages.ts'
 import { ClusterCheckers } from './checkers/cluster-checkers.ts'
 import { SimCluster } from './cluster.ts'
+import { KafkaClient } from './kafka-client.ts'
+import { ProcessLifetime } from './process-lifetime.ts'
 import { drain, produce } from './scenario-records.ts'
 import { World } from './world.ts'
 
@@ -63,6 +69,43 @@ describe('a producer that aborts in a loop', () => {
       expect(entries()).to.deep.equal([1, 1, 1])
       expect(await loop('commit')).to.equal('commit')
       checkers.checkAtEnd()
+    })
+  })
+
+  it('is also stopped if it only commits offsets, and continues when the limit is raised', async () => {
+    const world = new World(1)
+    await world.run(async () => {
+      const cluster = new SimCluster(world, { brokers: 1 })
+      cluster.tableLimitBytes.abortedTransactions = 3 * ENTRY_BYTES_MAX
+      cluster.start()
+      await world.until(() => cluster.isFullyUp, 10_000)
+      const { admin } = await cluster.connect({ name: 'client' })
+      await admin.createTopic({ name: 'input', partitions: 1, replicationFactor: 1 })
+      const process = { host: 'kafka', lifetime: new ProcessLifetime('kafka') }
+      const client = await KafkaClient.connect(cluster.network, process, cluster.brokers[0]!.kafkaAddress)
+      for (const keyType of [0, 1]) await client.send(findCoordinator, { keyType, coordinatorKeys: ['id'] }, 10_000)
+      await world.sleep(3_000)
+      const id = { transactionalId: 'id' }
+      let { producerEpoch, producerId } = await client.send(
+        initProducerId,
+        { ...id, transactionTimeoutMs: 60_000 },
+        5_000
+      )
+      const commitAndAbort = async () => {
+        const partitions = [{ partitionIndex: 0, committedOffset: 1, committedMetadata: '' }]
+        const request = { ...id, groupId: 'id', producerId, producerEpoch, topics: [{ name: 'input', partitions }] }
+        const { topics } = await client.send(txnOffsetCommit, request, 5_000)
+        const end = { ...id, producerId, producerEpoch, committed: false }
+        ;({ producerEpoch, producerId } = await client.send(endTxn, end, 5_000))
+        await world.sleep(1_000)
+        return errorName(topics[0]!.partitions[0]!.errorCode)
+      }
+
+      const outcomes: string[] = []
+      while (outcomes.length < 4) outcomes.push(await commitAndAbort())
+      expect(outcomes).to.deep.equal(['NONE', 'NONE', 'NONE', 'NOT_COORDINATOR'])
+      delete cluster.tableLimitBytes.abortedTransactions
+      expect(await commitAndAbort()).to.equal('NONE')
     })
   })
 })
