@@ -14,16 +14,18 @@ const CLIENT = { bootstrap: ['127.0.0.1:7201'], user: 'zoë', password: 'secret'
 describe('files from Windows', () => {
   const dir = scratch('windows-text')
 
+  it('keeps the byte-order mark of a password file, with which release 0.5 has set the password', () => {
+    const file = join(dir(), 'password')
+    writeFileSync(file, '\uFEFFsécret\r\n')
+    expect(readPassword(file)).to.equal('\uFEFFsécret')
+  })
+
   for (const encoding of ['utf8', 'utf16le'] as const) {
     const save = (text: string) => {
       const file = join(dir(), 'file')
       writeFileSync(file, `\uFEFF${text}\n`.replaceAll('\n', '\r\n'), encoding)
       return file
     }
-
-    it(`reads a password in ${encoding} with a byte-order mark and CRLF`, () => {
-      expect(readPassword(save('sécret'))).to.equal('sécret')
-    })
 
     it(`reads a client file in ${encoding} with a byte-order mark and CRLF`, () => {
       expect(readClientFile(save(JSON.stringify(CLIENT, undefined, 2)))).to.deep.equal(CLIENT)
