@@ -5,6 +5,7 @@ import { BATCH_HEADER_BYTES, lastOffset, maxTimestamp, recordCount } from '../re
 import { batchesCrc } from '../records/batches-crc.ts'
 import { trimBatches, type OnUntrimmed } from '../records/filter-batch.ts'
 import { batchesIn } from '../records/record.ts'
+import { headerFault } from '../storage/batch-format.ts'
 import { encodeObject } from './envelope.ts'
 import { newTierKey, parseTierKey, partKey, type TierTarget } from './keys.ts'
 import type { ManifestEntry } from './manifest-node.ts'
@@ -90,7 +91,11 @@ export async function copySegment(
 /** True if the first batch has more records than offsets in the segment. Release 0.4 uploaded a trimmed batch whole. */
 export function hasRecordsBeforeStart(source: ObjectSource, { ref, startOffset }: ManifestEntry): Promise<boolean> {
   if (parseTierKey(ref.key)?.startOffset !== startOffset) return Promise.resolve(false)
-  const hasMore = (header: Uint8Array) => recordCount(header) > lastOffset(header) - startOffset + 1
+  const hasMore = (header: Uint8Array) => {
+    const fault = headerFault(header, 0, Infinity)
+    if (fault !== undefined) throw new ObjectStoreError('corrupt', fault)
+    return recordCount(header) > lastOffset(header) - startOffset + 1
+  }
   return source.get(partKey(ref.key, 0), hasMore, { position: 0, length: BATCH_HEADER_BYTES })
 }
 

@@ -21,6 +21,7 @@ import { BATCH_HEADER_BYTES, seal } from '../../../../../src/lib/records/batch.t
 import { buildBatch } from '../../../../../src/lib/records/builder.ts'
 import { crc32c } from '../../../../../src/lib/records/crc32c.ts'
 import { recordsIn } from '../../../../../src/lib/records/record.ts'
+import { failureOf } from '../../../../support/failures.ts'
 import { batch, concat, emptyBatch } from '../../../broker/log/samples.ts'
 import { STATE, TierFixture } from './tier-fixture.ts'
 
@@ -107,6 +108,12 @@ describe('trim of a remote segment', () => {
       expect(trimmed).to.include({ startOffset, endOffset: 20, bytes: bytes.length, maxTimestamp: 100 - startOffset })
       expect(await hasRecordsBeforeStart(bucket, trimmed)).to.equal(false)
     }
+    const garbled = {
+      get: (_key, decode) => Promise.resolve(decode(new Uint8Array(BATCH_HEADER_BYTES).fill(2)))
+    } as typeof bucket
+    expect(await failureOf(Promise.resolve().then(() => hasRecordsBeforeStart(garbled, entry)))).to.include({
+      code: 'corrupt'
+    })
   })
 })
 
