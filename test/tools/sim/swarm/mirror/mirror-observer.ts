@@ -59,6 +59,12 @@ export class MirrorObserver {
     this.#target.world.fail('mirror', what)
   }
 
+  /** A leader follows the source's log start until it learns of the promotion. */
+  followLogStarts(): void {
+    for (const { copy, source } of this.#pairs.values())
+      if (source.startOffset > 0) this.#target.recorder.logStarts.allowTrim(copy.name, source.startOffset)
+  }
+
   check(): void {
     const { image } = this.#source.cluster
     for (const pair of this.#pairs.values()) {
@@ -67,8 +73,6 @@ export class MirrorObserver {
       const configs = image?.configs.topics.get(source.identity.topicId)
       if (configs !== undefined && configs.get('cleanup.policy')?.includes('compact') !== true)
         this.uncompacted.add(source)
-      // A leader follows the source's log start until it learns of the promotion.
-      if (source.startOffset > 0) this.#target.recorder.logStarts.allowTrim(copy.name, source.startOffset)
       if (copy.startOffset <= source.startOffset || copy.isDeleted || !this.isMirrored(copy)) continue
       if (copy.startOffset <= this.discardedEndOf(copy)) continue
       this.fail(`X2: the copy of ${copy.name} starts at ${copy.startOffset}, but its source at ${source.startOffset}`)

@@ -56,6 +56,7 @@ export class MirrorRun {
     const check = world.onSettled!
     world.onSettled = (name) => {
       check(name)
+      this.#observer.followLogStarts()
       if (!target.isExempt) this.#observer.check()
     }
   }
