@@ -144,7 +144,8 @@ export class QueueAudit {
     const isReadable = record !== undefined && (content !== undefined || !jobs.isRequired(log, record))
     const isInternal = !this.#queue.plan.hasDeadLetterTopic || this.#withheld.has(job)
     if (!isInternal || !isNew || !isReadable) return
-    this.#reported.set(job, job.lastLetterMs)
+    // The letter's partition may have been unavailable, so a later list can still show the content.
+    if (content !== undefined) this.#reported.set(job, job.lastLetterMs)
     history.deadLetter({ ...contentOf(content ?? NO_CONTENT), topic, partition, offset }, log.identity.topicId)
   }
 }
