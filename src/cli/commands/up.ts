@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path'
 import type { Command } from 'commander'
 
 import { weirError } from '../../lib/base/error-code.ts'
+import { shellWord } from '../../lib/base/shell-word.ts'
 import { ignoredVariables } from '../../lib/config/environment.ts'
 import { readEnv } from '../../lib/os/process.ts'
 import { findConnectFailure, isExposed, parseAdvertisedHost, parseBindHost } from '../local/local-hosts.ts'
@@ -167,7 +168,7 @@ function textOf(cluster: LocalCluster, readyMs: number, isPersistent: boolean): 
       ...(clientFile === undefined
         ? []
         : [
-            ['CLI credentials', `export WEIR_CLIENT=${clientFile}`] as const,
+            ['CLI credentials', `export WEIR_CLIENT=${shellWord(clientFile)}`] as const,
             ['client files', `${dirname(clientFile)}/admin.*`] as const,
             [
               'console login',

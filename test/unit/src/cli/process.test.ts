@@ -1,7 +1,7 @@
 // Tests the compiled CLI as a real process: exit codes, standard streams, and cleanup of a local cluster.
 
 import { expect } from 'chai'
-import { spawn, type ChildProcess } from 'node:child_process'
+import { execFileSync, spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import {
   chmodSync,
@@ -362,14 +362,17 @@ describe('a local cluster @slow', () => {
   })
 
   it('says how to log in to the console with --secure', async () => {
-    const child = start(['up', '--secure', '--controllers', '1', '--brokers', '1', '--port', '23700'], {})
+    const size = ['--controllers', '1', '--brokers', '1']
+    const child = start(['up', '--secure', ...size, '--port', '23700', '--data', join(dir(), 'my app #1')], {})
     const closed = once(child, 'close')
     try {
       const text = String(await once(child.stdout!, 'data'))
       expect(text).to.match(/schema registry +https:/)
       expect(text).to.match(/console login.* as admin.*`weir user set admin`/)
-      expect(existsSync(/\S+ca\.pem/.exec(text)![0])).to.equal(true)
-      const client = /WEIR_CLIENT=(.*)/.exec(text)![1]!
+      expect(existsSync(/console CA +(.*ca\.pem)/.exec(text)![1]!)).to.equal(true)
+      const pasted = `${/export WEIR_CLIENT=.*/.exec(text)![0]}\nprintf %s "$WEIR_CLIENT"`
+      const client = execFileSync('sh', ['-c', pasted], { encoding: 'utf8' })
+      expect(client).to.match(/my app #1.*admin\.json$/)
       expect((await weir('user', 'set', 'admin', '--client', client)).out).to.include('password')
     } finally {
       child.kill('SIGTERM')
