@@ -10,7 +10,7 @@ import { readEnv } from '../lib/os/process.ts'
 import { systemClock, systemRandom, systemTimers } from '../lib/os/system.ts'
 import { adoptError } from './adopt-error.ts'
 import { checkClusterOptions, NODES_DEFAULT, type ClusterOptions } from './cluster-options.ts'
-import { warnWhenIdle } from './idle-warning.ts'
+import { warnWhenCloseWaits, warnWhenIdle } from './idle-warning.ts'
 import { saveCompiledCode, storedClusterId, TestNode as ServerNode } from './servers.ts'
 import type { SharedClusterState, TestNode } from './test-node.ts'
 // Load the whole SDK now, so that no test waits for an import or depends on which test ran first.
@@ -52,7 +52,10 @@ export interface Cluster extends AsyncDisposable {
   leaderOf(topic: string, partition: number): Promise<number>
   /** Resolves when every running broker is active or drained, and an active controller responds. */
   ready(): Promise<void>
-  /** Stops all nodes immediately and releases all handles, ports and timers. Files in `directory` are kept. */
+  /**
+   * Closes the clients of `connect`, which first finish their jobs and sends. Then stops all nodes immediately and
+   * releases all handles, ports and timers. Files in `directory` are kept.
+   */
   close(): Promise<void>
 }
 
@@ -69,6 +72,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Cluste
     options,
     nodes: [],
     used: true,
+    closed: false,
     caller: { adoptError, readEnv }
   }
   for (let id = 1; id <= (options.controllers ?? NODES_DEFAULT); id++)
@@ -140,9 +144,17 @@ class RunningCluster implements Cluster {
   }
 
   async connect(): Promise<Weir> {
+    this.#checkOpen()
     const weir = await connect({ bootstrap: this.bootstrap })
     this.#clients.add(weir)
     return weir
+  }
+
+  /** Throws if the cluster is closed, unless the test has started a node again. */
+  #checkOpen(): void {
+    const { closed, nodes } = this.#shared
+    if (!closed || nodes.some(({ state }) => state === 'running')) return
+    throw weirError('INVALID_REQUEST', 'the test cluster is closed', 'await every call before cluster.close()')
   }
 
   async addController(): Promise<TestNode> {
@@ -245,6 +257,7 @@ class RunningCluster implements Cluster {
     const timers = systemTimers()
     const startedMs = clock.monotonicMs()
     for (;;) {
+      this.#checkOpen()
       try {
         if (await condition()) return
       } catch (error) {
@@ -292,7 +305,10 @@ class RunningCluster implements Cluster {
 
   async #close(): Promise<void> {
     this.#onClose()
+    const cancelWarning = warnWhenCloseWaits()
     await Promise.all([this.#resetClient(), ...[...this.#clients].map((weir) => weir.close())])
+    cancelWarning()
+    this.#shared.closed = true
     await Promise.all(
       [...this.brokers, ...this.#shared.nodes.filter(({ kind }) => kind === 'controller')].map((node) => node.kill())
     )

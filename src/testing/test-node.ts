@@ -42,6 +42,8 @@ export interface SharedClusterState {
   readonly nodes: TestNode[]
   /** Set to true whenever any node receives a client request. */
   used: boolean
+  /** Set to true when `close` kills the nodes. */
+  closed: boolean
   /** Functions of the test's realm, which under Jest has its own error classes and environment variables. */
   readonly caller: {
     adoptError(error: unknown): unknown
@@ -130,7 +132,14 @@ export class TestNode {
 
   /** Starts the node unless it is running. Rejects with the server's error if it fails to start. */
   start(): Promise<void> {
-    return this.#start().catch(this.#rethrow)
+    return this.#killIfClosedDuring(() => this.#start().catch(this.#rethrow))
+  }
+
+  /** The cluster's `close` cannot kill a node that is still starting, which would then keep the process alive. */
+  async #killIfClosedDuring(start: () => Promise<void>): Promise<void> {
+    const wasClosed = this.#shared.closed
+    await start()
+    if (this.#shared.closed && !wasClosed) await this.kill()
   }
 
   readonly #rethrow = (error: unknown): never => {
@@ -219,6 +228,7 @@ export class TestNode {
     }
     if (this.kind === 'broker') {
       const config = loadConfig(BROKER_KEYS, 'broker', {
+        flagOrigin: 'startCluster',
         flags: {
           ...flags,
           'kafka.listen': this.kafkaAddress,
@@ -236,6 +246,7 @@ export class TestNode {
     // A disk in memory never runs low, so deleted topics would pile up for the whole test run.
     const grace = this.#storage !== DISK_STORAGE && { 'delete.topic.grace.ms': '60000' }
     const config = loadConfig(CONTROLLER_KEYS, 'controller', {
+      flagOrigin: 'startCluster',
       flags: { ...flags, ...grace, ...options.controllerConfig }
     })
     return { config, start: (ports) => startController(config, ports) }
@@ -289,9 +300,11 @@ export class TestNode {
   }
 
   /** Restarts the node with the same ports and data. A running node is killed first. */
-  async restart(): Promise<void> {
-    await this.kill()
-    await this.start()
+  restart(): Promise<void> {
+    return this.#killIfClosedDuring(async () => {
+      await this.kill()
+      await this.start()
+    })
   }
 
   /** Simulates a network partition: silently drops all traffic to and from the node until `heal` is called. */

@@ -18,6 +18,8 @@ export interface ConfigSources {
   /** `WEIR_NODE_ID=3` sets `node.id`. Variables that match no setting are ignored; see `ignoredVariables`. */
   readonly env?: Readonly<Record<string, string | undefined>>
   readonly flags?: Readonly<Record<string, string>>
+  /** What an error names as the source of `flags`. Default: the command-line flag. */
+  readonly flagOrigin?: string
   /** Called for each value that a source of higher precedence replaces with another. */
   readonly onOverride?: (reason: string) => void
 }
@@ -52,7 +54,8 @@ export function loadConfig<T extends KeyTable>(table: T, kind: string, sources: 
     const name = keyByVariable.get(variable)
     if (name !== undefined && value !== undefined) addSetting(name, value, `environment ${variable}`)
   }
-  for (const [name, value] of Object.entries(sources.flags ?? {})) addSetting(name, value, `flag --${name}`)
+  for (const [name, value] of Object.entries(sources.flags ?? {}))
+    addSetting(name, value, sources.flagOrigin ?? `flag --${name}`)
   return parseSettings(table, texts, faults, sources.file === undefined && sources.env !== undefined)
 }
 

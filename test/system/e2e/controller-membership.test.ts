@@ -91,7 +91,7 @@ describe('changing the controllers', () => {
     const added = new TestNode(
       'controller',
       2,
-      { clusterId: 'secure', options, nodes: [], used: true, caller: { adoptError, readEnv } },
+      { clusterId: 'secure', options, nodes: [], used: true, closed: false, caller: { adoptError, readEnv } },
       cluster.controllers
     )
     added.address = `127.0.0.1:${await ports.reserve()}`

@@ -37,6 +37,18 @@ describe('startCluster @slow', () => {
     forgetful.kill('SIGKILL')
   })
 
+  it('names itself as the source of an invalid setting, instead of a flag', async () => {
+    for (const [options, start] of [
+      [{ brokerConfig: { nonsense: '1' } }, 'startCluster: unknown broker key "nonsense"'],
+      [{ controllerConfig: { nonsense: '1' } }, 'startCluster: unknown controller key "nonsense"'],
+      [{ bucket: '/tmp/bucket' }, 'startCluster: remote.storage.url="/tmp/bucket"']
+    ] as const) {
+      expect(await failureOf(startCluster({ ...SMALL, ...options })))
+        .to.have.property('message')
+        .that.contains(start)
+    }
+  })
+
   it('creates topics, and resumes a closed cluster from its directory', async () => {
     const scratch = makeTempDir('cluster')
     try {
