@@ -1,5 +1,8 @@
 // Replaces this process with a new Node.js, to apply flags that V8 accepts only on the command line.
 
+import { fstatSync, readdirSync } from 'node:fs'
+
+import { tryRead } from './disk-error.ts'
 import { lazyLibc } from './libc.ts'
 
 const STANDARD_STREAMS = [0, 1, 2]
@@ -34,5 +37,14 @@ export function restartWithFlags(flags: readonly string[]): void {
 /** Node.js marks inherited descriptors as close-on-exec, such as an IPC channel or the file of `--config /dev/fd/3`. */
 function needsOtherDescriptors(): boolean {
   const words = [...process.argv, ...Object.values(process.env)]
-  return process.send !== undefined || words.some((word) => /\/(dev|proc\/self)\/fd\/\d/.test(word ?? ''))
+  const isNamed = words.some((word) => /\/(dev|proc\/self)\/fd\/\d/.test(word ?? ''))
+  return process.send !== undefined || isNamed || hasOpenFile()
+}
+
+/** Closing an inherited file or directory would release a supervisor's lock on it, such as that of `flock --no-fork`. */
+function hasOpenFile(): boolean {
+  return (tryRead(() => readdirSync('/dev/fd')) ?? []).map(Number).some((fd) => {
+    const stats = STANDARD_STREAMS.includes(fd) ? undefined : tryRead(() => fstatSync(fd))
+    return stats !== undefined && (stats.isFile() || stats.isDirectory())
+  })
 }

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 import { spawn, spawnSync } from 'node:child_process'
-import { closeSync, openSync, readFileSync, writeFileSync } from 'node:fs'
+import { closeSync, openSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { text } from 'node:stream/consumers'
@@ -42,6 +42,18 @@ describe('the installed command @slow', () => {
   it('does not restart for a short command', async () => {
     const { pid, report } = await run(['--version'])
     expect(report).to.deep.equal({ pid, flags: [] })
+  })
+
+  it('keeps an inherited file open, because it may carry the lock of a supervisor', () => {
+    const [lock, preload] = [join(dir(), 'lock'), join(dir(), 'inode.cjs')]
+    writeFileSync(preload, `process.on('exit', () => console.log(require('node:fs').fstatSync(9).ino))`)
+    const fd = openSync(lock, 'w')
+    const { stdout } = spawnSync(COMMAND, ['broker', '--config', 'missing.yaml'], {
+      env: { ...process.env, NODE_OPTIONS: `--require=${JSON.stringify(preload)}` },
+      stdio: ['ignore', 'pipe', ...Array.from({ length: 7 }, () => 'ignore' as const), fd]
+    })
+    closeSync(fd)
+    expect(Number(String(stdout))).to.equal(statSync(lock).ino)
   })
 
   it('reads a configuration from an inherited descriptor', () => {
