@@ -211,7 +211,8 @@ export class PartitionLog {
     const checked = core.producers.check(batch, 0, core.deps.clock.wallMs(), {
       isPublished: origin === 'publish',
       isRebuilt: origin === 'rebuildingClient',
-      isStamped: stamped
+      isStamped: stamped,
+      needsWrite: core.compaction.needsWrite
     })
     if (!checked.ok) return checked
     const duplicate = checked.value

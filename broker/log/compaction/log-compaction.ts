@@ -94,6 +94,9 @@ export interface PassResult {
   readonly bytesAfter: number
 }
 
+/** The shortest pause before a pass that is due only because of aborted transactions. */
+const RELIEF_PAUSE_MIN_MS = 60_000
+
 /** The monotonic time at which the age of each segment was first checked. */
 const firstSeenMs = new WeakMap<Segment, number>()
 
@@ -110,6 +113,8 @@ export class LogCompaction {
   #purgedOffset: number
   #pass: AbortController | undefined
   #failure = ''
+  /** The monotonic time at which the last pass finished. */
+  #lastPassMs = -Infinity
   #cleaning: Promise<void> | undefined
   /** See `LogCleanup.swapInProgress`. */
   swapInProgress: Promise<void> | undefined
@@ -174,8 +179,25 @@ export class LogCompaction {
     return (
       this.isRunning ||
       (all.length > 1 && this.#cleanedOffset < active.baseOffset) ||
-      (active.sizeBytes > 0 && compaction.maxLagMs < Number.MAX_SAFE_INTEGER)
+      (active.sizeBytes > 0 && (compaction.maxLagMs < Number.MAX_SAFE_INTEGER || !this.#producers.aborted.isEmpty))
     )
+  }
+
+  /**
+   * True if the log rejects new transactions because of its aborted ones, and a pass may remove some of their markers.
+   * Rejected writes would never fill a segment or raise the dirty ratio, so any dirty record then makes a pass due.
+   */
+  get #needsRelief(): boolean {
+    const { compaction } = this.#log.config()
+    if (compaction === undefined || this.#producers.aborted.isEmpty) return false
+    const pauseMs = Math.max(compaction.deleteRetentionMs, RELIEF_PAUSE_MIN_MS)
+    return this.#deps.clock.monotonicMs() - this.#lastPassMs >= pauseMs && this.#producers.aborted.isAtLimit
+  }
+
+  /** True if only the lack of a dirty record prevents the pass that would make room for new transactions. */
+  get needsWrite(): boolean {
+    const { active } = this.#segments
+    return active.sizeBytes === 0 && this.#cleanedOffset >= active.baseOffset && this.#needsRelief
   }
 
   /** The compaction progress, or undefined if the topic is not compacted. */
@@ -212,7 +234,7 @@ export class LogCompaction {
       oldestAgeMs: this.#ageOf(segment, segment.firstTimestamp ?? segment.newestMs),
       newestAgeMs: this.#ageOf(segment, segment.newestMs)
     }))
-    return cleanableRange(
+    const range = cleanableRange(
       sealed,
       {
         activeBase: this.#segments.active.baseOffset,
@@ -221,16 +243,17 @@ export class LogCompaction {
       },
       compaction
     )
+    return range.dirtyBytes > 0 && !range.isDue && this.#needsRelief ? { ...range, isDue: true } : range
   }
 
-  /** True if the active segment contains a record older than max.compaction.lag.ms. */
+  /** True if the active segment contains a record older than max.compaction.lag.ms, or the log needs relief. */
   get isActiveOverdue(): boolean {
     const { compaction } = this.#log.config()
     const { active } = this.#segments
     return (
       compaction !== undefined &&
       active.sizeBytes > 0 &&
-      this.#ageOf(active, active.firstTimestamp ?? active.newestMs) > compaction.maxLagMs
+      (this.#ageOf(active, active.firstTimestamp ?? active.newestMs) > compaction.maxLagMs || this.#needsRelief)
     )
   }
 
@@ -310,6 +333,7 @@ export class LogCompaction {
     try {
       const result = await this.#run(range, cleaning, limits, pass.signal)
       this.#failure = ''
+      this.#lastPassMs = this.#deps.clock.monotonicMs()
       return result
     } catch (error) {
       if (pass.signal.aborted) return undefined

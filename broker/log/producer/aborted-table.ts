@@ -39,10 +39,15 @@ export class AbortedTable implements ClientTable {
     else this.#counts.set(member, count)
   }
 
+  /** Returns true if the table is full, and the member has at least its fair share of it. */
+  isAtLimit(member: AbortedMember): boolean {
+    return !this.#budget.hasRoom('abortedTransactions') && !this.#isBelowFairShare(this.#counts.get(member) ?? 0)
+  }
+
   /** Returns the reason why no transaction may begin in the member's partition, or undefined if one may. */
   findRejection(member: AbortedMember): string | undefined {
+    if (!this.isAtLimit(member)) return undefined
     const count = this.#counts.get(member) ?? 0
-    if (this.#budget.hasRoom('abortedTransactions') || this.#isBelowFairShare(count)) return undefined
     this.#budget.countRejection('abortedTransactions')
     return (
       `this partition has ${count} aborted transactions, and the broker's table of them is full at ` +

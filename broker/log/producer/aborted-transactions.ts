@@ -39,6 +39,11 @@ export class AbortedTransactions {
     this.#table = undefined
   }
 
+  /** See `AbortedTable.isAtLimit`. */
+  get isAtLimit(): boolean {
+    return this.#table?.isAtLimit(this) ?? false
+  }
+
   /** See `AbortedTable.findRejection`. */
   findRejection(): string | undefined {
     return this.#table?.findRejection(this)

@@ -93,6 +93,8 @@ export interface ProducerStateOptions {
 export interface CheckOptions extends RetryTimestamps {
   /** True for `Records.Publish`, whose epochs start at any sequence number, and which checks for eviction itself. */
   readonly isPublished?: boolean
+  /** True if a transaction may begin despite the limit on aborted ones. See `LogCompaction.needsWrite`. */
+  readonly needsWrite?: boolean
 }
 
 export class ProducerState implements TableMember {
@@ -291,7 +293,7 @@ export class ProducerState implements TableMember {
   check(bytes: Uint8Array, at: number, nowMs: number, options: CheckOptions = {}): Result<DuplicateBatch | undefined> {
     const checked = this.#checkProducer(bytes, at, nowMs, options)
     if (!checked.ok || checked.value !== undefined) return checked
-    if (!isTransactional(bytes, at) || isControl(bytes, at)) return APPEND
+    if (!isTransactional(bytes, at) || isControl(bytes, at) || options.needsWrite === true) return APPEND
     const rejection = this.transactions.has(producerId(bytes, at)) ? undefined : this.aborted.findRejection()
     if (rejection === undefined) return APPEND
     this.expectRetry(bytes, at, nowMs)

@@ -9,6 +9,7 @@ import { findCoordinator } from '../../../src/lib/kafka/messages/group-messages.
 import { initProducerId } from '../../../src/lib/kafka/messages/record-messages.ts'
 import { endTxn, txnOffsetCommit } from '../../../src/lib/kafka/messages/transaction-messages.ts'
 import { ClusterCheckers } from './checkers/cluster-checkers.ts'
+import { COMPACTED_TOPIC } from './checkers/keyed-history.ts'
 import { SimCluster } from './cluster.ts'
 import { KafkaClient } from './kafka-client.ts'
 import { ProcessLifetime } from './process-lifetime.ts'
@@ -24,7 +25,7 @@ function transactions(weir: Weir, topic: string) {
   return (ending: 'commit' | 'abort') =>
     producer
       .transaction(async (transaction) => {
-        await transaction.send({ topic, value: ending })
+        await transaction.send({ topic, key: 'key', value: ending })
         if (ending === 'abort') throw ABORT
         return ending
       })
@@ -68,6 +69,35 @@ describe('a producer that aborts in a loop', () => {
       await world.sleep(5_000)
       expect(entries()).to.deep.equal([1, 1, 1])
       expect(await loop('commit')).to.equal('commit')
+      checkers.checkAtEnd()
+    })
+  })
+
+  it('continues in a compacted topic once its markers have expired, without any other write', async () => {
+    const world = new World(1)
+    await world.run(async () => {
+      const cluster = new SimCluster(world, { brokerConfig: { 'log.cleaner.backoff.ms': '1000' } })
+      cluster.tableLimitBytes.abortedTransactions = CAPACITY * ENTRY_BYTES_MAX
+      const checkers = new ClusterCheckers(cluster)
+      const entries = () =>
+        cluster.brokers.map(
+          ({ broker }) => broker!.memory.tables.usage.find(({ table }) => table === 'abortedTransactions')!.entries
+        )
+      cluster.start()
+      await world.until(() => cluster.isFullyUp, 10_000)
+      const weir = await cluster.connect({ name: 'client' })
+      const configs = { 'cleanup.policy': 'compact', 'delete.retention.ms': '60000' }
+      await weir.admin.createTopic({ name: COMPACTED_TOPIC, partitions: 1, replicationFactor: 3, configs })
+      await weir.admin.waitForTopic(COMPACTED_TOPIC, 10_000)
+      const loop = transactions(weir, COMPACTED_TOPIC)
+      for (let count = 0; count < CAPACITY; count++) expect(await loop('abort')).to.equal('abort')
+      for (let count = 0; count < 3; count++) expect(await loop('abort')).to.contain('partition has 20 aborted')
+
+      await world.sleep(60_000)
+      await loop('abort')
+      await world.sleep(5_000)
+      expect(Math.max(...entries())).to.be.at.most(2)
+      expect([await loop('commit'), await loop('commit')]).to.deep.equal(['commit', 'commit'])
       checkers.checkAtEnd()
     })
   })
