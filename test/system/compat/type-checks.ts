@@ -48,7 +48,7 @@ export function typeChecks(types: string, directory: string): (complaint: Compil
 function comparable(file: string, declarations: string): string {
   // Up to release 0.4, the libraries were directly in `src`.
   const source = file.replace(/^base\//, 'lib/base/').replace('.d.ts', '.js')
-  const current = JSON.stringify(builtPath(`src/${source}`))
+  const current = JSON.stringify(builtPath(`module/src/${source}`))
   let text = declarations
     .replaceAll(/^ +#private;\n/gm, '')
     .replace(PASSED_ON, `export type $1 = import(${current}).$1 & Earlier$1;\ndeclare class Earlier$1 `)

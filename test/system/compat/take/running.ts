@@ -7,6 +7,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 
 import { apiVersions } from '../../../../src/lib/kafka/messages/cluster-messages.ts'
+import { NODE_FLAGS } from '../../../../src/lib/node/flags.ts'
 import { KafkaClient } from '../../../support/kafka-client.ts'
 import { builtPath } from '../../../support/paths.ts'
 import { startMirrorSource } from './mirror-source.ts'
@@ -152,7 +153,8 @@ export async function commandOutput(
   ])
   const child = spawn(
     process.execPath,
-    [builtPath('test/system/compat/take/run-commands/main.ts'), release.main, JSON.stringify(args)],
+    // Without the flags, the first command that needs them would replace the process.
+    [...NODE_FLAGS, builtPath('test/system/compat/take/run-commands/main.ts'), release.main, JSON.stringify(args)],
     {
       stdio: ['ignore', 'pipe', 'ignore'],
       env: { ...process.env, WEIR_BOOTSTRAP: document.brokers.map(({ grpc }) => grpc).join(',') }
