@@ -73,7 +73,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Cluste
     nodes: [],
     used: true,
     closed: false,
-    caller: { adoptError, readEnv }
+    caller: { clock: systemClock(), adoptError, readEnv }
   }
   for (let id = 1; id <= (options.controllers ?? NODES_DEFAULT); id++)
     shared.nodes.push(new ServerNode('controller', id, shared))

@@ -19,9 +19,9 @@ import { findLocalHost } from '../lib/os/local-host.ts'
 import { nodeDisk } from '../lib/os/node-disk.ts'
 import { openObjectStore } from '../lib/os/object-store/threaded-store.ts'
 import { openSchemaParser } from '../lib/schema/parser/parser-process.ts'
-import { systemClock, systemRandom, systemTimers } from '../lib/os/system.ts'
+import { systemRandom, systemTimers } from '../lib/os/system.ts'
 import { systemTcp } from '../lib/os/tcp.ts'
-import type { Disk, OpenKeyValueStore, Ports } from '../lib/ports.ts'
+import type { Disk, NodeClock, OpenKeyValueStore, Ports } from '../lib/ports.ts'
 import { RegistryGateway } from '../web/registry/gateway/gateway.ts'
 import { grpcNetwork } from '../lib/rpc/grpc-network.ts'
 import { listenerLimits, type ListenerLimitConfig } from '../lib/rpc/listener-limits.ts'
@@ -44,8 +44,9 @@ export interface SharedClusterState {
   used: boolean
   /** Set to true when `close` kills the nodes. */
   closed: boolean
-  /** Functions of the test's realm, which under Jest has its own error classes and environment variables. */
+  /** Functions of the test's realm, which under Jest has its own error classes, environment variables and `Date`. */
   readonly caller: {
+    readonly clock: NodeClock
     adoptError(error: unknown): unknown
     readEnv(): Readonly<Record<string, string | undefined>>
   }
@@ -156,7 +157,7 @@ export class TestNode {
       level: this.#shared.options.logLevel ?? 'silent',
       destination: { write: writeError }
     })
-    const clock = systemClock()
+    const { clock } = this.#shared.caller
     const tls = nodeTls(program.config, { clock, logger })
     const metrics = createMetrics()
     const onInternalError = internalErrorReporter({ clock, logger, metrics }, this.#shared.caller.readEnv())

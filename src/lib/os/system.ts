@@ -22,9 +22,26 @@ function soon(run: () => void): void {
   setImmediate(run)
 }
 
+/**
+ * In the packages, `Date.now` is always the real one (see real-globals.ts). A test that fakes only the date still moves
+ * Weir's time. One that also stops the timers does not, because Weir's timers would run on while its time stood still.
+ */
+function wallMs(): number {
+  const { Date: shown } = globalThis
+  return shown.now === Date.now || areTimersStopped() ? Date.now() : shown.now()
+}
+
+/** Sinon's fakes, on which Jest's and Vitest's are based, have a clock. Those of `node:test` are bound functions. */
+function areTimersStopped(): boolean {
+  const { clock, name } = globalThis.setTimeout as {
+    readonly name: string
+    readonly clock?: { readonly attachedInterval?: unknown }
+  }
+  return clock === undefined ? name.startsWith('bound ') : clock.attachedInterval === undefined
+}
+
 export function systemClock(): NodeClock {
-  const now = () => Date.now()
-  return { monotonicMs: () => performance.now(), wallMs: now, agreedMs: now, machineMs: now }
+  return { monotonicMs: () => performance.now(), wallMs, agreedMs: wallMs, machineMs: wallMs }
 }
 
 /** Returns timers that keep the process alive until they fire or are canceled. */

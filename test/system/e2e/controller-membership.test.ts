@@ -12,6 +12,7 @@ import { connect } from '../../../src/client/index.ts'
 import { describeQuorum } from '../../../src/lib/kafka/messages/cluster-messages.ts'
 import { PortReservations } from '../../../src/lib/os/port-reservations.ts'
 import { readEnv } from '../../../src/lib/os/process.ts'
+import { systemClock } from '../../../src/lib/os/system.ts'
 import { adoptError } from '../../../src/testing/adopt-error.ts'
 import { startCluster, type Cluster } from '../../../src/testing/cluster.ts'
 import { TestNode } from '../../../src/testing/test-node.ts'
@@ -91,7 +92,14 @@ describe('changing the controllers', () => {
     const added = new TestNode(
       'controller',
       2,
-      { clusterId: 'secure', options, nodes: [], used: true, closed: false, caller: { adoptError, readEnv } },
+      {
+        clusterId: 'secure',
+        options,
+        nodes: [],
+        used: true,
+        closed: false,
+        caller: { clock: systemClock(), adoptError, readEnv }
+      },
       cluster.controllers
     )
     added.address = `127.0.0.1:${await ports.reserve()}`

@@ -10,6 +10,8 @@ export interface Runner {
   readonly header: string
   load(name: string): string
   readonly useFakes: string
+  /** Fakes only `Date`, and sets it to `now`. */
+  readonly useFakeDate: string
   /** An expression that advances the fakes by `ms`. */
   readonly advance: string
   readonly useReal: string
@@ -19,6 +21,7 @@ export const JEST: Runner = {
   header: "const assert = require('node:assert')",
   load: (name) => `require('${name}')`,
   useFakes: 'jest.useFakeTimers({ now: 0 })',
+  useFakeDate: "jest.spyOn(Date, 'now').mockReturnValue(now)",
   advance: 'jest.advanceTimersByTime(ms)',
   useReal: 'jest.useRealTimers()'
 }
@@ -27,6 +30,7 @@ export const VITEST: Runner = {
   header: "import assert from 'node:assert'; import { test, vi } from 'vitest'",
   load: (name) => `await import('${name}')`,
   useFakes: 'vi.useFakeTimers({ now: 0 })',
+  useFakeDate: "vi.useFakeTimers({ now, toFake: ['Date'] })",
   advance: 'vi.advanceTimersByTime(ms)',
   useReal: 'vi.useRealTimers()'
 }
@@ -35,6 +39,7 @@ export const NODE_TEST: Runner = {
   header: "import assert from 'node:assert'; import { mock, test } from 'node:test'",
   load: (name) => `await import('${name}')`,
   useFakes: 'mock.timers.enable({ now: 0 })',
+  useFakeDate: "mock.timers.enable({ now, apis: ['Date'] })",
   advance: 'mock.timers.tick(ms)',
   useReal: 'mock.timers.reset()'
 }
@@ -89,16 +94,35 @@ export function fakeTimersFile(runner: Runner, enabled: 'before' | 'after', sdk:
     })`
 }
 
-/** The four combinations of when the fakes are enabled and which package is the SDK, by file name. */
+/** A file that moves the time of the SDK and the cluster a year ahead, as it could in release 0.5. */
+function fakeDateFile(runner: Runner): string {
+  return `${runner.header}
+    const { startCluster } = ${runner.load('weir/testing')}
+    test('follows a fake Date', async () => {
+      const now = Date.now() + 365 * 86_400_000
+      ${runner.useFakeDate}
+      const cluster = await startCluster({ ${SMALL_CLUSTER} })
+      try {
+        const weir = await cluster.connect()
+        await weir.producer().send({ topic: 't', value: 'v' })
+        const [record] = await weir.consumer({ topics: ['t'], from: 'start' }).poll(20_000)
+        assert.equal(record.timestamp, now)
+      } finally {
+        await cluster.close()
+      }
+    })`
+}
+
+/** The four combinations of when the fakes are enabled and which package is the SDK, and a fake `Date`, by file name. */
 export function fakeTimersFiles(runner: Runner, extension: string): Record<string, string> {
-  return Object.fromEntries(
+  const combinations = Object.fromEntries<string>(
     (['before', 'after'] as const).flatMap((enabled) =>
-      (['weir', 'weir-client'] as const).map((sdk) => [
-        `fakes-${enabled}-${sdk}.test.${extension}`,
-        fakeTimersFile(runner, enabled, sdk)
-      ])
+      (['weir', 'weir-client'] as const).map(
+        (sdk) => [`fakes-${enabled}-${sdk}.test.${extension}`, fakeTimersFile(runner, enabled, sdk)] as const
+      )
     )
   )
+  return { ...combinations, [`fake-date.test.${extension}`]: fakeDateFile(runner) }
 }
 
 /** A file that uses every codec and both SDKs in jsdom. `pragma` selects the environment. */
