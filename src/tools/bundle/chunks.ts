@@ -7,6 +7,7 @@ import { mkdirSync, readdirSync, rmSync } from 'node:fs'
 import { basename, join } from 'node:path'
 
 import { builtPath, pathFilter, relativeSpecifier, repoPath, repoRoot } from '../paths.ts'
+import { restoreConstants } from './constants.ts'
 import { COMPACT, EMBEDDING } from './embedded-packages.ts'
 import { replaceFile } from './replace-file.ts'
 import { testIsolation } from './test-isolation.ts'
@@ -67,6 +68,9 @@ export async function bundleChunks(
   const first = await build({ entryPoints: [builtPath('src/lib/os/bundle-require.ts')], outdir: '.', write: false })
   const { metafile, outputFiles } = await build({
     ...EMBEDDING,
+    // `restoreConstants` needs one statement per line.
+    minifyWhitespace: false,
+    lineLimit: 0,
     alias: { protobufjs: 'protobufjs/light.js' },
     entryPoints: Object.entries(entries).map(([out, module]) => ({ in: builtPath(`${module}.ts`), out })),
     outdir: '.',
@@ -81,8 +85,12 @@ export async function bundleChunks(
       ...plugins
     ]
   })
-  const files = new Map([...first.outputFiles, ...outputFiles].map(({ path, text }) => [basename(path), text]))
-  return { files, inputs: Object.keys(metafile.inputs) }
+  const files = await Promise.all(
+    [...first.outputFiles, ...outputFiles].map(
+      async ({ path, text }) => [basename(path), await restoreConstants(text)] as const
+    )
+  )
+  return { files: new Map(files), inputs: Object.keys(metafile.inputs) }
 }
 
 /** esbuild cannot split CommonJS, so the chunks are converted afterward. */
