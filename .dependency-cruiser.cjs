@@ -54,8 +54,8 @@ const BUILTIN_IMPORTERS = {
     'src/web/console/gateway/'
   ],
   crypto: [
-    'broker/schema/(fingerprint|guids)[.]ts$',
-    'broker/share/queue/digest[.]ts$',
+    'broker/features/schema/(fingerprint|guids)[.]ts$',
+    'broker/features/queue/admin/digest[.]ts$',
     'src/client/schema/import/inventory[.]ts$'
   ],
   zlib: ['src/lib/records/(compression|scratch/gzip)[.]ts$'],
@@ -235,14 +235,14 @@ module.exports = {
       'src/lib/(access|base|records|metadata|rpc)/'
     ),
     only(
-      'broker/remote/',
+      'broker/features/bucket/',
       'broker/(log|replica|cluster|coordinator|group|transaction)/',
       ports,
       keys,
       'src/lib/(access|archive|base|records|metadata|rpc|storage)/'
     ),
     only(
-      'broker/records/',
+      'broker/features/records/',
       'broker/(replica|cluster)/',
       'broker/log/producer/(producer-(generations|state)|tracked-producer)[.]ts$',
       ports,
@@ -251,7 +251,7 @@ module.exports = {
     ),
     only('broker/coordinator/', ports, 'src/lib/(base|kafka|records|metadata)/'),
     only(
-      'broker/schema/',
+      'broker/features/schema/',
       'broker/(coordinator|cluster)/',
       ports,
       keys,
@@ -260,7 +260,7 @@ module.exports = {
     ),
     only('broker/group/', 'broker/coordinator/', ports, 'src/lib/(access|base|kafka|records|metadata)/'),
     only(
-      'broker/share/',
+      'broker/features/queue/',
       'broker/log/(cleanup/hold|cleanup/plan|hosted-log)[.]ts$',
       'src/lib/authentication/owner-digest[.]ts$',
       'broker/(replica|group|coordinator|cluster)/',

@@ -68,9 +68,17 @@ const FORBIDDEN: readonly (readonly [string, string, string])[] = [
   ['broker/replica/p20.ts', 'broker/group/state.ts', 'broker/replica/ imports only allowed layers'],
   ['broker/coordinator/p21.ts', 'broker/log/segment/segment.ts', 'broker/coordinator/ imports only allowed layers'],
   ['broker/group/p22.ts', 'broker/replica/produce/produce.ts', 'broker/group/ imports only allowed layers'],
-  ['broker/share/p135.ts', 'broker/log/segment/segment.ts', 'broker/share/ imports only allowed layers'],
-  ['broker/records/p179.ts', 'broker/group/state.ts', 'broker/records/ imports only allowed layers'],
-  ['broker/schema/p171.ts', 'broker/replica/produce/produce.ts', 'broker/schema/ imports only allowed layers'],
+  [
+    'broker/features/queue/p135.ts',
+    'broker/log/segment/segment.ts',
+    'broker/features/queue/ imports only allowed layers'
+  ],
+  ['broker/features/records/p179.ts', 'broker/group/state.ts', 'broker/features/records/ imports only allowed layers'],
+  [
+    'broker/features/schema/p171.ts',
+    'broker/replica/produce/produce.ts',
+    'broker/features/schema/ imports only allowed layers'
+  ],
   ['broker/transaction/p23.ts', 'broker/replica/produce/produce.ts', 'broker/transaction/ imports only allowed layers'],
   ['broker/listener/grpc/p24.ts', 'broker/log/segment/segment.ts', 'broker/listener/grpc/ imports only allowed layers'],
   ['broker/listener/kafka/p25.ts', 'src/lib/rpc/protos.ts', 'broker/listener/kafka/ imports only allowed layers'],
@@ -123,7 +131,7 @@ const FORBIDDEN: readonly (readonly [string, string, string])[] = [
   ['broker/p190.ts', 'node-forge', 'node-forge is restricted to listed importers'],
   ['broker/p191.ts', '@aws-sdk/client-s3', '@aws-sdk/client-s3 is restricted to listed importers'],
   ['src/lib/archive/p192.ts', 'src/lib/os/system.ts', 'src/lib/archive/ imports only allowed layers'],
-  ['broker/remote/p193.ts', 'src/lib/os/system.ts', 'broker/remote/ imports only allowed layers'],
+  ['broker/features/bucket/p193.ts', 'src/lib/os/system.ts', 'broker/features/bucket/ imports only allowed layers'],
   ['controller/history/p134.ts', 'src/lib/ports.ts', 'controller/history/ imports only allowed layers'],
   ['broker/p49.ts', 'yaml', 'yaml is restricted to listed importers'],
   ['broker/p50.ts', 'commander', 'commander is restricted to listed importers'],

@@ -28,7 +28,7 @@ export const lazyRegistryClient = replacing(
 /** Resolves with the input files. */
 export async function writeRegistryClient(directory: string, ownModules: Plugin): Promise<readonly string[]> {
   const { metafile, outputFiles } = await build({
-    entryPoints: [builtPath('broker/mirror/schemas/registry-client.ts')],
+    entryPoints: [builtPath('broker/features/mirror/schemas/registry-client.ts')],
     absWorkingDir: repoPath('.'),
     bundle: true,
     platform: 'node',

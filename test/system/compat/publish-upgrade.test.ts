@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { decodeToken, encodeToken, EPOCH_MAX } from '../../../broker/records/publish/producer-token.ts'
+import { decodeToken, encodeToken, EPOCH_MAX } from '../../../broker/features/records/publish/producer-token.ts'
 import { LocalCluster } from '../../../src/cli/local/local-cluster.ts'
 import { connect } from '../../../src/client/index.ts'
 import { valueOf } from '../../../src/lib/base/error-code.ts'

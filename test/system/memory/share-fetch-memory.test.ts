@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { ShareFetch } from '../../../broker/listener/kafka/share-fetch.ts'
+import { ShareFetch } from '../../../broker/features/queue/kafka/share-fetch.ts'
 import { noop } from '../../../src/lib/base/async.ts'
 import { ok } from '../../../src/lib/base/error-code.ts'
 import { MemoryBudget } from '../../../src/lib/base/memory/memory-budget.ts'

@@ -3,7 +3,7 @@
 import { expect } from 'chai'
 
 import { stateStartingAt, type DeliveryState } from '../../../broker/group/share/delivery-state.ts'
-import { QueueMetrics, type QueueMetricsDependencies } from '../../../broker/wiring/queue-metrics.ts'
+import { QueueMetrics, type QueueMetricsDependencies } from '../../../broker/features/queue/queue-metrics.ts'
 import { err, fault, ok } from '../../../src/lib/base/error-code.ts'
 import { createMetrics } from '../../../src/lib/observe/metrics.ts'
 import type { InspectedShare } from '../../../src/lib/rpc/messages.ts'

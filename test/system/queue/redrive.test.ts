@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { requeueFound } from '../../../broker/share/queue/share-links.ts'
+import { requeueFound } from '../../../broker/features/queue/admin/share-links.ts'
 import { err, ok, type Result } from '../../../src/lib/base/error-code.ts'
 import { useCluster } from '../../support/cluster-fixture.ts'
 import { failureOf } from '../../support/failures.ts'

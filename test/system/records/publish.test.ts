@@ -14,7 +14,7 @@ import {
   encodeToken,
   EPOCH_MAX,
   type ProducerToken
-} from '../../../broker/records/publish/producer-token.ts'
+} from '../../../broker/features/records/publish/producer-token.ts'
 import { valueOf } from '../../../src/lib/base/error-code.ts'
 import { buildBatch } from '../../../src/lib/records/builder.ts'
 import { crc32c } from '../../../src/lib/records/crc32c.ts'

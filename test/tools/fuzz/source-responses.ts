@@ -3,7 +3,7 @@
 
 import { WeirError } from '../../../src/lib/base/error-code.ts'
 import type { SeededRandom } from '../../../src/lib/base/seeded-random.ts'
-import { compareBatches, scanBatches } from '../../../broker/mirror/fetch/fetched-batches.ts'
+import { compareBatches, scanBatches } from '../../../broker/features/mirror/fetch/fetched-batches.ts'
 import { isReadOnly } from '../../../src/lib/kafka-client/broker-connection.ts'
 import type { KafkaSource } from '../../../src/lib/kafka-client/kafka-source.ts'
 import type { Api } from '../../../src/lib/kafka/api.ts'

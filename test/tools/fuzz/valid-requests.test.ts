@@ -3,7 +3,7 @@
 
 import { expect } from 'chai'
 
-import { decodeToken } from '../../../broker/records/publish/producer-token.ts'
+import { decodeToken } from '../../../broker/features/records/publish/producer-token.ts'
 import { withTimeout } from '../../../src/lib/base/async.ts'
 import { valueOf } from '../../../src/lib/base/error-code.ts'
 import { systemTimers } from '../../../src/lib/os/system.ts'

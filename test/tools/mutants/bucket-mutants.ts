@@ -10,7 +10,7 @@ function mutant(id: number, title: string, breaks: string, features: string, ...
 
 export const BUCKET_MUTANTS: readonly Mutant[] = [
   mutant(720, 'a local segment may be deleted before its upload is committed', 'O3', 'only tiering', {
-    file: 'broker/remote/tier/led-tier.ts',
+    file: 'broker/features/bucket/tier/led-tier.ts',
     find: 'this.#pending = { archiveId: archive.id, proposal }',
     replace: 'this.#pending = { archiveId: archive.id, proposal }; this.partition.log.tier.setHead(head)'
   }),
@@ -36,7 +36,7 @@ export const BUCKET_MUTANTS: readonly Mutant[] = [
     replace: 'segments.reduce('
   }),
   mutant(724, 'a segment with an open transaction is uploaded', 'O2', `only tiering,${TRANSACTIONS}`, {
-    file: 'broker/remote/tier/led-tier.ts',
+    file: 'broker/features/bucket/tier/led-tier.ts',
     find: 'endOffset <= this.partition.log.lastStableOffset',
     replace: 'endOffset <= this.partition.log.highWatermark'
   }),
@@ -46,18 +46,18 @@ export const BUCKET_MUTANTS: readonly Mutant[] = [
     'O2',
     `only tiering,${TRANSACTIONS}`,
     {
-      file: 'broker/remote/tier/segment-upload.ts',
+      file: 'broker/features/bucket/tier/segment-upload.ts',
       find: 'aborted.within(startOffset, endOffset)',
       replace: 'aborted.within(startOffset, endOffset).filter((one) => one.lastOffset < endOffset)'
     }
   ),
   mutant(726, 'a stale leader does not restart its log at the end of the tier', 'O4', 'only tiering', {
-    file: 'broker/remote/tier/head-recovery.ts',
+    file: 'broker/features/bucket/tier/head-recovery.ts',
     find: 'partition.log.tier.needsRestart ||',
     replace: ''
   }),
   mutant(727, 'the sweeper of a tier ignores restore points', 'O9', 'only tiering', {
-    file: 'broker/remote/tier/tier-sweeper.ts',
+    file: 'broker/features/bucket/tier/tier-sweeper.ts',
     find: 'tierHeadOf(point, tier.partition.topicId, tier.partition.index)',
     replace: 'tier.head'
   }),
@@ -83,18 +83,18 @@ export const BUCKET_MUTANTS: readonly Mutant[] = [
     'O6',
     'only bucket restore,compaction,-tiering,-retention,-trim',
     {
-      file: 'broker/remote/backup/chains.ts',
+      file: 'broker/features/bucket/backup/chains.ts',
       find: 'compaction.purgedOffset <= Math.max(chainEnd(chain), chain.appliedOffset)',
       replace: 'true'
     },
     {
-      file: 'broker/remote/backup/chains.ts',
+      file: 'broker/features/bucket/backup/chains.ts',
       find: 'compaction.purgedOffset > chain.appliedOffset ||',
       replace: ''
     }
   ),
   mutant(731, 'a restore omits the records that are not tiered', 'O8', 'only bucket restore', {
-    file: 'broker/remote/restore/log-restorer.ts',
+    file: 'broker/features/bucket/restore/log-restorer.ts',
     find: 'readPieces(this.#deps.archives, point, backup, log.logEndOffset)',
     replace: '[]'
   }),
@@ -131,7 +131,7 @@ export const BUCKET_MUTANTS: readonly Mutant[] = [
     'O7',
     `only bucket restore,${TRANSACTIONS}`,
     {
-      file: 'broker/remote/backup/stale-set.ts',
+      file: 'broker/features/bucket/backup/stale-set.ts',
       find: '[...group].some((name) => stale.has(name))',
       replace: 'false'
     }

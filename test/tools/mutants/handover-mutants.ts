@@ -2,7 +2,7 @@
 
 import type { Mutant, SourceEdit } from './mutant.ts'
 
-const MEMBER = 'broker/records/subscribe/subscriber-member.ts'
+const MEMBER = 'broker/features/records/subscribe/subscriber-member.ts'
 
 const LEAVE_AT_ONCE: SourceEdit = {
   file: 'broker/server.ts',
@@ -10,7 +10,7 @@ const LEAVE_AT_ONCE: SourceEdit = {
   replace: 'undefined'
 }
 const NO_PACING: SourceEdit = {
-  file: 'broker/records/subscribe/ack-window.ts',
+  file: 'broker/features/records/subscribe/ack-window.ts',
   find: 'isPaced ? new Pace() : undefined',
   replace: 'undefined'
 }
@@ -24,7 +24,7 @@ export const HANDOVER_MUTANTS: readonly Mutant[] = [
   mutant(791, 'members leave their group at once at a shutdown', 'H1', LEAVE_AT_ONCE),
   mutant(792, 'members are not paced', 'H4', NO_PACING),
   mutant(793, 'the partitions of a busy member are not held after a shutdown', 'H1', {
-    file: 'broker/records/subscribe/subscriptions.ts',
+    file: 'broker/features/records/subscribe/subscriptions.ts',
     find: "supports(this.#deps.image(), 'subscriberHandover')",
     replace: 'false'
   }),

@@ -2,11 +2,11 @@
 
 import type { Mutant, SourceEdit } from './mutant.ts'
 
-const HOLDS = 'broker/share/hold/queue-holds.ts'
+const HOLDS = 'broker/features/queue/hold/queue-holds.ts'
 const FOLLOWER_HOLDS = 'broker/replica/replication/follower-holds.ts'
-const INITIAL = 'broker/share/initial-state.ts'
-const ABANDONMENT = 'broker/share/space/abandonment.ts'
-const STATES = 'broker/share/record-states.ts'
+const INITIAL = 'broker/features/queue/initial-state.ts'
+const ABANDONMENT = 'broker/features/queue/space/abandonment.ts'
+const STATES = 'broker/features/queue/record-states.ts'
 
 function mutant(id: number, title: string, breaks: string, feature: string, edit: SourceEdit): Mutant {
   const features = `only queues,-finalized upgrade,-retention,-trim,${feature}`
@@ -54,7 +54,7 @@ export const HOLD_MUTANTS: readonly Mutant[] = [
       if (logStartOffset <= (this.#runs[0]?.first ?? this.#endOffset)) return 0`
   }),
   mutant(144, 'a deferred job goes before the jobs that were ready earlier', 'Q12, Q15', '', {
-    file: 'broker/share/schedule/ready-order.ts',
+    file: 'broker/features/queue/schedule/ready-order.ts',
     find: 'backlogEnd: this.#arrivals.endAt(readyMs)',
     replace: 'backlogEnd: 0'
   }),
@@ -64,7 +64,7 @@ export const HOLD_MUTANTS: readonly Mutant[] = [
     replace: 'led.report = report && { ...report, holds: led.report?.holds ?? report.holds }'
   }),
   mutant(146, 'a dead job does not block its key', 'Q6', '', {
-    file: 'broker/share/dead/blocked-keys.ts',
+    file: 'broker/features/queue/dead/blocked-keys.ts',
     find: 'this.size === 0 ? Infinity : this.#byKey.firstOf(keyHash)',
     replace: 'Infinity'
   }),
@@ -101,7 +101,7 @@ export const HOLD_MUTANTS: readonly Mutant[] = [
       if (kind !== 'queue' || localBytes === 0 ||`
   }),
   mutant(152, 'compaction without a hold does not record its loss', 'Q14', 'compaction,holds off', {
-    file: 'broker/share/hold/removal-losses.ts',
+    file: 'broker/features/queue/hold/removal-losses.ts',
     find: "if (this.#removal.by !== 'compaction' || start >= this.#end) return Infinity",
     replace: 'return Infinity'
   })

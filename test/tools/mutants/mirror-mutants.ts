@@ -36,7 +36,11 @@ export const MIRROR_MUTANTS: readonly Mutant[] = [
     budget: 100,
     features: 'only mirrors',
     edits: [
-      { file: 'broker/mirror/groups/group-plan.ts', find: 'Math.min(one.offset, end.offset)', replace: 'one.offset' }
+      {
+        file: 'broker/features/mirror/groups/group-plan.ts',
+        find: 'Math.min(one.offset, end.offset)',
+        replace: 'one.offset'
+      }
     ]
   },
   {
@@ -77,7 +81,11 @@ export const MIRROR_MUTANTS: readonly Mutant[] = [
     budget: 100,
     features: 'only mirrors,compaction,-retention,-trim,-re-created topic',
     edits: [
-      { file: 'broker/mirror/fetch/source-link.ts', find: 'batches.hasHoles && this.mayMissPurges', replace: 'false' }
+      {
+        file: 'broker/features/mirror/fetch/source-link.ts',
+        find: 'batches.hasHoles && this.mayMissPurges',
+        replace: 'false'
+      }
     ]
   },
   {
@@ -89,7 +97,7 @@ export const MIRROR_MUTANTS: readonly Mutant[] = [
     features: 'only mirrors,compaction',
     edits: [
       {
-        file: 'broker/mirror/fetch/source-link.ts',
+        file: 'broker/features/mirror/fetch/source-link.ts',
         find: "if (result === 'different')",
         replace: "if (result !== 'same')"
       }
@@ -104,7 +112,7 @@ export const MIRROR_MUTANTS: readonly Mutant[] = [
     features: 'only mirrors,trim',
     edits: [
       {
-        file: 'broker/mirror/fetch/source-link.ts',
+        file: 'broker/features/mirror/fetch/source-link.ts',
         find: 'this.#deps.spawn(this.copy.leader.copies.followSourceStart(this.#sourceStart))',
         replace: ''
       }
@@ -119,7 +127,7 @@ export const MIRROR_MUTANTS: readonly Mutant[] = [
     features: 'only failback',
     edits: [
       {
-        file: 'broker/mirror/queues/job-copier.ts',
+        file: 'broker/features/mirror/queues/job-copier.ts',
         find: "return supports(image, 'queueHolds') && (await source.isWeir())",
         replace: 'return false'
       }
@@ -134,11 +142,11 @@ export const MIRROR_MUTANTS: readonly Mutant[] = [
     features: 'only failback',
     edits: [
       {
-        file: 'broker/mirror/schemas/preview-schemas.ts',
+        file: 'broker/features/mirror/schemas/preview-schemas.ts',
         find: 'if ((schemaMirrorOf(deps.image())?.name ?? name) !== name) return NOT_FOLLOWED if ((await readRevision',
         replace: 'return NOT_FOLLOWED; if ((await readRevision'
       },
-      { file: 'broker/mirror/compare/comparison.ts', find: 'schemas: compareSchemas', replace: '' }
+      { file: 'broker/features/mirror/compare/comparison.ts', find: 'schemas: compareSchemas', replace: '' }
     ],
     note: 'With the comparison, the promotion is refused, which violates F6.'
   },
@@ -150,7 +158,11 @@ export const MIRROR_MUTANTS: readonly Mutant[] = [
     budget: 10,
     features: 'only failback',
     edits: [
-      { file: 'broker/mirror/compare/groups.ts', find: 'if (!hasMoved) return undefined', replace: 'return undefined' }
+      {
+        file: 'broker/features/mirror/compare/groups.ts',
+        find: 'if (!hasMoved) return undefined',
+        replace: 'return undefined'
+      }
     ]
   }
 ]

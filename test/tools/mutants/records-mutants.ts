@@ -2,8 +2,8 @@
 
 import type { Mutant, SourceEdit } from './mutant.ts'
 
-const CALL_BATCHES = 'broker/records/publish/call-batches.ts'
-const SUBSCRIPTION = 'broker/records/subscribe/subscription.ts'
+const CALL_BATCHES = 'broker/features/records/publish/call-batches.ts'
+const SUBSCRIPTION = 'broker/features/records/subscribe/subscription.ts'
 
 function mutant(id: number, title: string, breaks: string, ...edits: readonly SourceEdit[]): Mutant {
   return { id, title, breaks, tool: 'swarm', budget: 50, features: 'only thin clients', edits }
@@ -15,10 +15,14 @@ export const RECORDS_MUTANTS: readonly Mutant[] = [
     'a stale token with other records is dropped as a duplicate',
     'N1',
     { file: CALL_BATCHES, find: 'crc32c(records.bytes) >>> 1', replace: '0' },
-    { file: 'broker/records/publish/stored-duplicate.ts', find: 'containsRecords(batch, stored)', replace: 'true' }
+    {
+      file: 'broker/features/records/publish/stored-duplicate.ts',
+      find: 'containsRecords(batch, stored)',
+      replace: 'true'
+    }
   ),
   mutant(761, 'a subscription commits responses that are not acknowledged', 'N6, W4', {
-    file: 'broker/records/subscribe/subscriber-member.ts',
+    file: 'broker/features/records/subscribe/subscriber-member.ts',
     find: 'this.window.acknowledge(ack)',
     replace: 'this.window.acknowledge(this.#deliveredNumber)'
   }),
@@ -33,12 +37,12 @@ export const RECORDS_MUTANTS: readonly Mutant[] = [
     replace: '}'
   }),
   mutant(764, 'a discard commits the skipped records', 'N6, W4', {
-    file: 'broker/records/subscribe/subscriber-member.ts',
+    file: 'broker/features/records/subscribe/subscriber-member.ts',
     find: 'this.window.acknowledge(ack)',
     replace: 'this.window.acknowledge(Math.max(ack, discard))'
   }),
   mutant(780, 'the producer ids that follow the last epoch do not fence an abandoned call', 'N2', {
-    file: 'broker/records/publish/call-order.ts',
+    file: 'broker/features/records/publish/call-order.ts',
     find: 'producers.latestGenerationOf(fencingId)',
     replace: 'fencingId'
   })

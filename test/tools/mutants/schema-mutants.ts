@@ -2,7 +2,7 @@
 
 import type { Mutant, SourceEdit } from './mutant.ts'
 
-const SHARD = 'broker/schema/registry-shard.ts'
+const SHARD = 'broker/features/schema/registry-shard.ts'
 
 function mutant(id: number, title: string, breaks: string, edit: SourceEdit, features = 'only schemas'): Mutant {
   return { id, title, breaks, tool: 'swarm', budget: 100, features, edits: [edit] }
@@ -26,7 +26,7 @@ export const SCHEMA_MUTANTS: readonly Mutant[] = [
       const lost = this.state.dropOrphans()`
   }),
   mutant(743, 'a registration does not check its references again at the append', 'Y7', {
-    file: 'broker/schema/registration.ts',
+    file: 'broker/features/schema/registration.ts',
     find: 'checkPreconditions() const version =',
     replace: 'const version ='
   }),
@@ -39,7 +39,7 @@ export const SCHEMA_MUTANTS: readonly Mutant[] = [
     745,
     'a restored registry continues with the next schema id',
     'Y1',
-    { file: 'broker/schema/id-assignment.ts', find: 'image.schemaIdSkips ?? 0', replace: '0' },
+    { file: 'broker/features/schema/id-assignment.ts', find: 'image.schemaIdSkips ?? 0', replace: '0' },
     'only schemas,bucket restore'
   )
 ]

@@ -174,7 +174,7 @@ export const SWARM_MUTANTS: readonly Mutant[] = [
     budget: 100,
     edits: [
       {
-        file: 'broker/share/dead/dead-records.ts',
+        file: 'broker/features/queue/dead/dead-records.ts',
         find: 'failures = this.fault === undefined ? 0 : failures + 1',
         replace: 'if (this.fault !== undefined) states.finishDead(states.dead); failures = 1'
       }
@@ -188,7 +188,7 @@ export const SWARM_MUTANTS: readonly Mutant[] = [
     budget: 100,
     edits: [
       {
-        file: 'broker/share/record-states.ts',
+        file: 'broker/features/queue/record-states.ts',
         find: 'storeRuns(this.#runs,',
         replace: 'storeRuns(this.#runs.filter(({ lock }) => lock === undefined),'
       }
@@ -202,7 +202,7 @@ export const SWARM_MUTANTS: readonly Mutant[] = [
     budget: 100,
     edits: [
       {
-        file: 'broker/share/partition-locks.ts',
+        file: 'broker/features/queue/partition-locks.ts',
         find: 'this.#end((lock) => lock.holder === holder)',
         replace: 'this.#end(() => true)'
       }
@@ -216,7 +216,7 @@ export const SWARM_MUTANTS: readonly Mutant[] = [
     budget: 100,
     edits: [
       {
-        file: 'broker/share/share-partition.ts',
+        file: 'broker/features/queue/share-partition.ts',
         find: 'this.#afterChange(renewals < acks.length)',
         replace: 'this.#afterChange(failed > 0)'
       }
@@ -230,7 +230,7 @@ export const SWARM_MUTANTS: readonly Mutant[] = [
     budget: 100,
     edits: [
       {
-        file: 'broker/share/share-partition.ts',
+        file: 'broker/features/queue/share-partition.ts',
         find: 'return this.#writer.confirm()',
         replace: 'return Promise.resolve(undefined)'
       }
@@ -258,7 +258,7 @@ export const SWARM_MUTANTS: readonly Mutant[] = [
     budget: 100,
     edits: [
       {
-        file: 'broker/share/schedule/parked-page.ts',
+        file: 'broker/features/queue/schedule/parked-page.ts',
         find: 'const dueMs = wait === Wait.none ? 0 :',
         replace: 'const dueMs = wait === Wait.none || wait === Wait.header ? 0 :'
       }
@@ -272,7 +272,7 @@ export const SWARM_MUTANTS: readonly Mutant[] = [
     budget: 100,
     edits: [
       {
-        file: 'broker/share/schedule/parking.ts',
+        file: 'broker/features/queue/schedule/parking.ts',
         find: 'this.park({ offset: run.first, wait, dueMs, keyHash, history })',
         replace:
           'this.park({ offset: run.first, wait, dueMs, keyHash: wait === Wait.backoff ? NO_KEY : keyHash, history })'
@@ -287,7 +287,7 @@ export const SWARM_MUTANTS: readonly Mutant[] = [
     budget: 100,
     edits: [
       {
-        file: 'broker/share/partition-locks.ts',
+        file: 'broker/features/queue/partition-locks.ts',
         find: "if (this.#isOrdered || (kind === 'detached' &&",
         replace: "if ((kind === 'detached' &&"
       }

@@ -2,9 +2,9 @@
 
 import { expect } from 'chai'
 
-import type { BackupDependencies } from '../../../broker/remote/backup/dependencies.ts'
-import { UNKNOWN_CHANGE } from '../../../broker/remote/backup/log-changes.ts'
-import { planPartialPoint } from '../../../broker/remote/backup/partial-point.ts'
+import type { BackupDependencies } from '../../../broker/features/bucket/backup/dependencies.ts'
+import { UNKNOWN_CHANGE } from '../../../broker/features/bucket/backup/log-changes.ts'
+import { planPartialPoint } from '../../../broker/features/bucket/backup/partial-point.ts'
 import type { Chain } from '../../../src/lib/archive/backup/partition-index.ts'
 import { readPoint } from '../../../src/lib/archive/backup/point.ts'
 import type { TransactionalProducer, Weir } from '../../../src/client/types.ts'

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import type { ShareManager } from '../../../broker/share/share-manager.ts'
+import type { ShareManager } from '../../../broker/features/queue/share-manager.ts'
 import { dueTimeHeader } from '../../../src/lib/base/due-time.ts'
 import { NODE } from '../../../src/lib/base/principal.ts'
 import { topicByName } from '../../../src/lib/metadata/image.ts'

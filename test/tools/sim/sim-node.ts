@@ -5,7 +5,7 @@ import type { GroupCoordinator } from '../../../broker/group/group-coordinator.t
 import type { LogManager } from '../../../broker/log/log-manager.ts'
 import type { ReplicaManager } from '../../../broker/replica/replica-manager.ts'
 import { startBroker, type RunningBroker } from '../../../broker/server.ts'
-import type { Shares } from '../../../broker/share/share-types.ts'
+import type { Shares } from '../../../broker/features/queue/share-types.ts'
 import type { ActiveController } from '../../../controller/active-controller.ts'
 import type { BrokerSessions } from '../../../controller/failover/broker-sessions.ts'
 import type { RaftDriver } from '../../../controller/quorum/raft-driver.ts'

@@ -1,6 +1,6 @@
 // The schema parser of a simulated broker. The formats are imported statically, because `import()` takes real time.
 
-import { loadRegistryClient } from '../../../broker/mirror/schemas/source-registry.ts'
+import { loadRegistryClient } from '../../../broker/features/mirror/schemas/source-registry.ts'
 import { avroFormat } from '../../../src/lib/schema/avro/avro-format.ts'
 import type { SchemaFormat } from '../../../src/lib/schema/format.ts'
 import { jsonFormat } from '../../../src/lib/schema/json/json-format.ts'

@@ -3,7 +3,7 @@
 import { expect } from 'chai'
 
 import type { ControllerLink } from '../../../broker/cluster/controller-link.ts'
-import { mirrorCalls } from '../../../broker/cluster/mirror-calls.ts'
+import { mirrorCalls } from '../../../broker/features/mirror/mirror-calls.ts'
 import { fault } from '../../../src/lib/base/error-code.ts'
 import { systemRandom } from '../../../src/lib/os/system.ts'
 import type { AlterMirrorRequest } from '../../../src/lib/rpc/messages.ts'

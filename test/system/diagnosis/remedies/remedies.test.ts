@@ -30,12 +30,12 @@ const DIAGNOSIS =
   /^src\/(client\/(diagnosis\/|findings\/|admin\/health-)|cli\/(output\/(health|diagnosis)-|commands\/doctor))/
 /** The other files whose advice appears in findings. */
 const QUOTED = [
-  'broker/mirror/admin/measurement.ts',
-  'broker/mirror/manager/acl-advice.ts',
-  'broker/remote/backup/coordinator.ts',
-  'broker/remote/backup/maintenance.ts',
-  'broker/remote/trim-advice.ts',
-  'broker/share/dead/dead-records.ts',
+  'broker/features/mirror/admin/measurement.ts',
+  'broker/features/mirror/manager/acl-advice.ts',
+  'broker/features/bucket/backup/coordinator.ts',
+  'broker/features/bucket/backup/maintenance.ts',
+  'broker/features/bucket/trim-advice.ts',
+  'broker/features/queue/dead/dead-records.ts',
   'controller/balancing/move-progress.ts',
   'controller/state/retention-mismatches.ts',
   'src/client/admin/hold-owners.ts',

@@ -3,7 +3,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 
-import { RemoteReader } from '../../../../broker/remote/read/remote-reader.ts'
+import { RemoteReader } from '../../../../broker/features/bucket/read/remote-reader.ts'
 import type { Bucket } from '../../../../src/lib/archive/bucket.ts'
 import type { ManifestEntry } from '../../../../src/lib/archive/manifest-node.ts'
 import { updateManifest } from '../../../../src/lib/archive/manifest-update.ts'

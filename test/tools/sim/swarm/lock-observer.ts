@@ -2,7 +2,7 @@
 // derives from them when each lock ends. It neither reads the broker's own locks nor changes any call.
 
 import { coordinatorPartition } from '../../../../broker/coordinator/coordinator-location.ts'
-import type { OffsetRange, PartitionId, ShareConsumer } from '../../../../broker/share/share-types.ts'
+import type { OffsetRange, PartitionId, ShareConsumer } from '../../../../broker/features/queue/share-types.ts'
 import { ErrorCode } from '../../../../src/lib/base/error-code.ts'
 import { supports } from '../../../../src/lib/base/features.ts'
 import { getOrCreate } from '../../../../src/lib/base/maps.ts'

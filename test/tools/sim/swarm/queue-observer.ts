@@ -2,7 +2,7 @@
 // a dead letter is appended or an operator's request takes effect.
 
 import type { Partition } from '../../../../broker/replica/partition.ts'
-import type { PartitionId, Shares } from '../../../../broker/share/share-types.ts'
+import type { PartitionId, Shares } from '../../../../broker/features/queue/share-types.ts'
 import { DEAD_JOBS_NAMES } from '../../../../src/lib/metadata/topic-name.ts'
 import { isControl, isTransactional, producerId } from '../../../../src/lib/records/batch.ts'
 import { markerAt, recordsOf } from '../../../../src/lib/records/record.ts'

@@ -13,7 +13,7 @@ import {
 } from '../../../../broker/group/share/delivery-state.ts'
 import type { ShareHeartbeat } from '../../../../broker/group/share/share-requests.ts'
 import type { ShareMembershipSettings } from '../../../../broker/group/share/share-settings.ts'
-import { syncShareStates } from '../../../../broker/listener/grpc/share-state-sync.ts'
+import { syncShareStates } from '../../../../broker/features/queue/share-state-sync.ts'
 import { CoordinatorFixture, SHARE_SETTINGS, TestClient } from './coordinator-fixture.ts'
 
 /** Starts a coordinator at feature level 2, with the topic `t` of four partitions. `settings` may be changed later. */

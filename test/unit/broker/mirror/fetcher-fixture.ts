@@ -1,6 +1,6 @@
 // Runs the mirror fetchers of one broker, with real logs, against a scripted source that has one topic.
 
-import { MirrorFetchers } from '../../../../broker/mirror/fetch/mirror-fetchers.ts'
+import { MirrorFetchers } from '../../../../broker/features/mirror/fetch/mirror-fetchers.ts'
 import { sleep } from '../../../../src/lib/base/async.ts'
 import { ErrorCode } from '../../../../src/lib/base/error-code.ts'
 import { MemoryBudget } from '../../../../src/lib/base/memory/memory-budget.ts'

@@ -1,9 +1,9 @@
 // A group copier between a scripted source and a real group coordinator. Mirror `m` copies the topics `t` and `u`.
 
 import type { BrokerCalls } from '../../../../broker/cluster/broker-calls.ts'
-import { copyGroups } from '../../../../broker/listener/grpc/group-copy.ts'
-import { GroupCopier } from '../../../../broker/mirror/groups/group-copier.ts'
-import type { LetterTopics } from '../../../../broker/share/dead/letter-topics.ts'
+import { copyGroups } from '../../../../broker/features/mirror/groups/group-copy-service.ts'
+import { GroupCopier } from '../../../../broker/features/mirror/groups/group-copier.ts'
+import type { LetterTopics } from '../../../../broker/features/queue/dead/letter-topics.ts'
 import { valueOf } from '../../../../src/lib/base/error-code.ts'
 import { seededRandom } from '../../../../src/lib/base/seeded-random.ts'
 import { describeConfigs } from '../../../../src/lib/kafka/messages/config-messages.ts'

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { copyGroups } from '../../../../broker/listener/grpc/group-copy.ts'
+import { copyGroups } from '../../../../broker/features/mirror/groups/group-copy-service.ts'
 import { ErrorCode, valueOf } from '../../../../src/lib/base/error-code.ts'
 import { NODE } from '../../../../src/lib/base/principal.ts'
 import { listGroups, offsetFetch } from '../../../../src/lib/kafka/messages/group-messages.ts'

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { findPurged, type ReadPage } from '../../../../broker/mirror/fetch/purge-check.ts'
+import { findPurged, type ReadPage } from '../../../../broker/features/mirror/fetch/purge-check.ts'
 import { baseOffset, lastOffset } from '../../../../src/lib/records/batch.ts'
 import { batch, compacted, IN_TRANSACTION, marker } from './fetcher-fixture.ts'
 

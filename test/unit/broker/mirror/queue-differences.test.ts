@@ -3,9 +3,9 @@
 import { expect } from 'chai'
 
 import { stateStartingAt } from '../../../../broker/group/share/delivery-state.ts'
-import { compareQueueTopic } from '../../../../broker/mirror/compare/queue-differences.ts'
-import type { SourceOffset } from '../../../../broker/mirror/groups/source-offsets.ts'
-import { NO_SNAPSHOT, type Snapshot } from '../../../../broker/mirror/queues/snapshots.ts'
+import { compareQueueTopic } from '../../../../broker/features/mirror/compare/queue-differences.ts'
+import type { SourceOffset } from '../../../../broker/features/mirror/groups/source-offsets.ts'
+import { NO_SNAPSHOT, type Snapshot } from '../../../../broker/features/mirror/queues/snapshots.ts'
 
 const QUEUE = { group: 'q', topic: 't', isPlanned: false, isActive: false }
 

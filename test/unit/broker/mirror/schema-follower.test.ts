@@ -4,7 +4,7 @@ import { createServer } from 'node:http'
 
 import { expect } from 'chai'
 
-import { SchemaFollower } from '../../../../broker/mirror/schemas/schema-follower.ts'
+import { SchemaFollower } from '../../../../broker/features/mirror/schemas/schema-follower.ts'
 import { noop } from '../../../../src/lib/base/async.ts'
 import { bind } from '../../../../src/lib/os/sockets.ts'
 import { systemTimers } from '../../../../src/lib/os/system.ts'

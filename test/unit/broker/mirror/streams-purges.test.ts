@@ -2,8 +2,8 @@
 
 import { expect } from 'chai'
 
-import { findPurges } from '../../../../broker/mirror/manager/streams-purges.ts'
-import type { SelectedTopic } from '../../../../broker/mirror/manager/topic-selection.ts'
+import { findPurges } from '../../../../broker/features/mirror/manager/streams-purges.ts'
+import type { SelectedTopic } from '../../../../broker/features/mirror/manager/topic-selection.ts'
 import { ErrorCode } from '../../../../src/lib/base/error-code.ts'
 import type { KafkaSource } from '../../../../src/lib/kafka-client/kafka-source.ts'
 import { listOffsets } from '../../../../src/lib/kafka/messages/record-messages.ts'

@@ -2,9 +2,9 @@
 
 import { expect } from 'chai'
 
-import { comparePage, type ComparedPartition } from '../../../../broker/mirror/verify/compare-page.ts'
-import { KeyCheck } from '../../../../broker/mirror/verify/key-check.ts'
-import type { PageReader } from '../../../../broker/mirror/verify/page-reads.ts'
+import { comparePage, type ComparedPartition } from '../../../../broker/features/mirror/verify/compare-page.ts'
+import { KeyCheck } from '../../../../broker/features/mirror/verify/key-check.ts'
+import type { PageReader } from '../../../../broker/features/mirror/verify/page-reads.ts'
 import { seededRandom } from '../../../../src/lib/base/seeded-random.ts'
 import { lastOffset, setBaseOffset } from '../../../../src/lib/records/batch.ts'
 import {

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { compareBatches } from '../../../../broker/mirror/fetch/fetched-batches.ts'
+import { compareBatches } from '../../../../broker/features/mirror/fetch/fetched-batches.ts'
 import { INT64_MAX, INT64_MIN, NANOSECONDS, wideBatch } from '../../../support/wide-batch.ts'
 import { batch, startFetcher } from './fetcher-fixture.ts'
 

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { nextPage, validPart, withoutSmallTail } from '../../../../broker/remote/backup/chains.ts'
+import { nextPage, validPart, withoutSmallTail } from '../../../../broker/features/bucket/backup/chains.ts'
 import { batchBytesOf, type Extent } from '../../../../src/lib/archive/backup/extent.ts'
 
 function extent(endOffset: number, bytes = 100, level = 0): Extent {

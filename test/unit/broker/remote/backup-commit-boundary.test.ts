@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { CommitBoundary } from '../../../../broker/remote/backup/commit-boundary.ts'
+import { CommitBoundary } from '../../../../broker/features/bucket/backup/commit-boundary.ts'
 import type { CopyReport, TransactionPart } from '../../../../src/lib/rpc/messages.ts'
 
 const PARTITIONS = [0, 1, 2, 3]

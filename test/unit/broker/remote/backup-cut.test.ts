@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { LocalCut } from '../../../../broker/remote/backup/local-cut.ts'
+import { LocalCut } from '../../../../broker/features/bucket/backup/local-cut.ts'
 import type { Partition } from '../../../../broker/replica/partition.ts'
 import { noop } from '../../../../src/lib/base/async.ts'
 import { OFFSETS_TOPIC, SCHEMAS_TOPIC } from '../../../../src/lib/metadata/topic-name.ts'

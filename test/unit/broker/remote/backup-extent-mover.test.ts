@@ -2,8 +2,13 @@
 
 import { expect } from 'chai'
 
-import { ExtentMover, moveOutOf, type Move, type UploadPass } from '../../../../broker/remote/backup/extent-mover.ts'
-import { PackWriter } from '../../../../broker/remote/backup/pack-writer.ts'
+import {
+  ExtentMover,
+  moveOutOf,
+  type Move,
+  type UploadPass
+} from '../../../../broker/features/bucket/backup/extent-mover.ts'
+import { PackWriter } from '../../../../broker/features/bucket/backup/pack-writer.ts'
 import { walkExtents, type Extent } from '../../../../src/lib/archive/backup/extent.ts'
 import { newBackupKey } from '../../../../src/lib/archive/backup/keys.ts'
 import type { Chain } from '../../../../src/lib/archive/backup/partition-index.ts'

@@ -4,10 +4,16 @@ import { expect } from 'chai'
 
 import { recordCodec } from '../../../../broker/group/group-record-codec.ts'
 import { encodeDeliveryState, stateStartingAt } from '../../../../broker/group/share/delivery-state.ts'
-import { JobFilter } from '../../../../broker/remote/backup/job-filter.ts'
-import { batchOf, NO_CONTENT, sourcesOf, toLetter, toPart } from '../../../../broker/share/dead/letter-format.ts'
-import { redactLetters, redactNamedLetters, redactQueueState } from '../../../../broker/share/redaction.ts'
-import { NO_HISTORY, ParkedPage, Turn, Wait } from '../../../../broker/share/schedule/parked-page.ts'
+import { JobFilter } from '../../../../broker/features/bucket/backup/job-filter.ts'
+import {
+  batchOf,
+  NO_CONTENT,
+  sourcesOf,
+  toLetter,
+  toPart
+} from '../../../../broker/features/queue/dead/letter-format.ts'
+import { redactLetters, redactNamedLetters, redactQueueState } from '../../../../broker/features/queue/redaction.ts'
+import { NO_HISTORY, ParkedPage, Turn, Wait } from '../../../../broker/features/queue/schedule/parked-page.ts'
 import { recompressInline } from '../../../../broker/wiring/compression-thread.ts'
 import { concat } from '../../../../src/lib/base/bytes.ts'
 import { baseOffset, headerOf, recordCount, writeBatchHeader } from '../../../../src/lib/records/batch.ts'

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { backupService, type BackupServiceDependencies } from '../../../../broker/listener/grpc/backup-service.ts'
+import { backupService, type BackupServiceDependencies } from '../../../../broker/features/bucket/backup-service.ts'
 import { fault, weirError } from '../../../../src/lib/base/error-code.ts'
 import { redactFields } from '../../../../src/lib/base/secrets.ts'
 

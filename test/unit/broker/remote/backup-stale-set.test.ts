@@ -2,8 +2,8 @@
 
 import { expect } from 'chai'
 
-import { UNKNOWN_CHANGE } from '../../../../broker/remote/backup/log-changes.ts'
-import { findStale, type PartitionFacts } from '../../../../broker/remote/backup/stale-set.ts'
+import { UNKNOWN_CHANGE } from '../../../../broker/features/bucket/backup/log-changes.ts'
+import { findStale, type PartitionFacts } from '../../../../broker/features/bucket/backup/stale-set.ts'
 import type { LogChange } from '../../../../src/lib/rpc/messages.ts'
 
 function facts(

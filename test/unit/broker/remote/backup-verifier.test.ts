@@ -2,8 +2,8 @@
 
 import { expect } from 'chai'
 
-import { intervalsPerPass } from '../../../../broker/remote/backup/verifier.ts'
-import { TransferSlots } from '../../../../broker/remote/tier/transfer-slots.ts'
+import { intervalsPerPass } from '../../../../broker/features/bucket/backup/verifier.ts'
+import { TransferSlots } from '../../../../broker/features/bucket/tier/transfer-slots.ts'
 import { ObjectChecks } from '../../../../src/lib/archive/object-checks.ts'
 
 describe('the cost of verification', () => {

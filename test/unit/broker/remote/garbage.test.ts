@@ -2,8 +2,8 @@
 
 import { expect } from 'chai'
 
-import type { WritableArchive } from '../../../../broker/remote/archives.ts'
-import { deleteExpired, deletePurged } from '../../../../broker/remote/garbage.ts'
+import type { WritableArchive } from '../../../../broker/features/bucket/archives.ts'
+import { deleteExpired, deletePurged } from '../../../../broker/features/bucket/garbage.ts'
 import { newBackupKey, newMarkerKey } from '../../../../src/lib/archive/backup/keys.ts'
 import { newTierKey } from '../../../../src/lib/archive/keys.ts'
 import { seededRandom } from '../../../../src/lib/base/seeded-random.ts'

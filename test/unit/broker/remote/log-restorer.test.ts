@@ -4,8 +4,8 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 
 import { expect } from 'chai'
 
-import { LogRestorer, type PointSource } from '../../../../broker/remote/restore/log-restorer.ts'
-import type { RestoreDependencies } from '../../../../broker/remote/restore/restore-calls.ts'
+import { LogRestorer, type PointSource } from '../../../../broker/features/bucket/restore/log-restorer.ts'
+import type { RestoreDependencies } from '../../../../broker/features/bucket/restore/restore-calls.ts'
 import type { PreparationRun } from '../../../../broker/replica/leader-preparations.ts'
 import { partitionKey } from '../../../../src/lib/archive/backup/partition-index.ts'
 import { noop } from '../../../../src/lib/base/async.ts'

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { readPieces, type SalvagedPoint } from '../../../../broker/remote/restore/point-reader.ts'
+import { readPieces, type SalvagedPoint } from '../../../../broker/features/bucket/restore/point-reader.ts'
 import type { PartitionBackup } from '../../../../src/lib/archive/backup/partition-index.ts'
 import type { ObjectSource } from '../../../../src/lib/archive/object-ref.ts'
 import { EMPTY_IMAGE, type MetadataImage } from '../../../../src/lib/metadata/image.ts'

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { planAccess } from '../../../../broker/remote/restore/topic-access.ts'
+import { planAccess } from '../../../../broker/features/bucket/restore/topic-access.ts'
 import { fault } from '../../../../src/lib/base/error-code.ts'
 import { NODE } from '../../../../src/lib/base/principal.ts'
 import { aclKey, type Acl } from '../../../../src/lib/metadata/acl.ts'

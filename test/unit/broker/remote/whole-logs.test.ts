@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { isWhole } from '../../../../broker/remote/backup-segments.ts'
+import { isWhole } from '../../../../broker/features/bucket/backup-segments.ts'
 import { createLogFixture } from '../log/log-fixture.ts'
 
 const COMPACTION = { minDirtyRatio: 0.5, minLagMs: 0, maxLagMs: Infinity, deleteRetentionMs: 1 }

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { JobTopicMarker } from '../../../../broker/replica/produce/job-topic-marker.ts'
+import { JobTopicMarker } from '../../../../broker/features/queue/hold/job-topic-marker.ts'
 import { produce } from '../../../../broker/replica/produce/produce.ts'
 import { validationThread } from '../../../../broker/wiring/compression-thread.ts'
 import { deferred, noop } from '../../../../src/lib/base/async.ts'

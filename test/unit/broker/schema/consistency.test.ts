@@ -3,8 +3,8 @@
 import { expect } from 'chai'
 import * as fc from 'fast-check'
 
-import { PENDING_REQUESTS_MAX } from '../../../../broker/schema/registry-router.ts'
-import { SUBJECT_WAITERS_MAX } from '../../../../broker/schema/registry-shard.ts'
+import { PENDING_REQUESTS_MAX } from '../../../../broker/features/schema/registry-router.ts'
+import { SUBJECT_WAITERS_MAX } from '../../../../broker/features/schema/registry-shard.ts'
 import { deferred } from '../../../../src/lib/base/async.ts'
 import { err, ok, type Result } from '../../../../src/lib/base/error-code.ts'
 import { NODE } from '../../../../src/lib/base/principal.ts'

@@ -1,8 +1,8 @@
 // A schema registry on virtual time, with the real router, shard, codec, parser and authorizer, and a log in memory.
 
-import { RegistryRouter } from '../../../../broker/schema/registry-router.ts'
-import { RegistryShard } from '../../../../broker/schema/registry-shard.ts'
-import { registryCodec } from '../../../../broker/schema/schema-record-codec.ts'
+import { RegistryRouter } from '../../../../broker/features/schema/registry-router.ts'
+import { RegistryShard } from '../../../../broker/features/schema/registry-shard.ts'
+import { registryCodec } from '../../../../broker/features/schema/schema-record-codec.ts'
 import type { AuditedChange } from '../../../../src/lib/access/audit.ts'
 import { Authorizer } from '../../../../src/lib/access/authorizer.ts'
 import { noop } from '../../../../src/lib/base/async.ts'

@@ -2,10 +2,10 @@
 
 import { expect } from 'chai'
 
-import { digestOf } from '../../../../broker/schema/fingerprint.ts'
-import { RegistryState, REPACK_BYTES } from '../../../../broker/schema/registry-state.ts'
-import { SchemaBody } from '../../../../broker/schema/schema-body.ts'
-import { HELD_BYTES_MAX } from '../../../../broker/schema/text-budget.ts'
+import { digestOf } from '../../../../broker/features/schema/fingerprint.ts'
+import { RegistryState, REPACK_BYTES } from '../../../../broker/features/schema/registry-state.ts'
+import { SchemaBody } from '../../../../broker/features/schema/schema-body.ts'
+import { HELD_BYTES_MAX } from '../../../../broker/features/schema/text-budget.ts'
 import { deferred, noop } from '../../../../src/lib/base/async.ts'
 import { ok, type Result } from '../../../../src/lib/base/error-code.ts'
 import { outcome, record, RegistryFixture } from './registry-fixture.ts'

@@ -3,7 +3,7 @@
 import { expect } from 'chai'
 
 import { InvalidSchemaError } from '../../../../src/lib/schema/errors.ts'
-import { ID_BYTES } from '../../../../broker/schema/registry-state.ts'
+import { ID_BYTES } from '../../../../broker/features/schema/registry-state.ts'
 import { SCHEMAS_TOPIC } from '../../../../src/lib/metadata/topic-name.ts'
 import { methods } from '../../../../src/lib/rpc/protos.ts'
 import { loadFormat } from '../../../../src/lib/schema/load-format.ts'

@@ -2,8 +2,13 @@
 
 import { expect } from 'chai'
 
-import { registryCodec } from '../../../../broker/schema/schema-record-codec.ts'
-import { POLL_MS, RegistryStandby, WARM_PARSER_VERSIONS, type ReplicaLog } from '../../../../broker/schema/standby.ts'
+import { registryCodec } from '../../../../broker/features/schema/schema-record-codec.ts'
+import {
+  POLL_MS,
+  RegistryStandby,
+  WARM_PARSER_VERSIONS,
+  type ReplicaLog
+} from '../../../../broker/features/schema/standby.ts'
 import { baseOffset } from '../../../../src/lib/records/batch.ts'
 import { BatchBuilder } from '../../../../src/lib/records/builder.ts'
 import { FakeLogger } from '../../../support/fake-ports.ts'

@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs'
 
 import { expect } from 'chai'
 
-import { registryCodec } from '../../../../broker/schema/schema-record-codec.ts'
+import { registryCodec } from '../../../../broker/features/schema/schema-record-codec.ts'
 import { valueOf } from '../../../../src/lib/base/error-code.ts'
 import type { SchemaDefinition } from '../../../../src/client/schema/registry-types.ts'
 import { repoPath } from '../../../support/paths.ts'

@@ -2,8 +2,8 @@
 
 import { expect } from 'chai'
 
-import { BatchCache, BatchReader, type BatchSource } from '../../../../broker/share/batch-reader.ts'
-import type { DecodedBatch } from '../../../../broker/share/decoded-batch.ts'
+import { BatchCache, BatchReader, type BatchSource } from '../../../../broker/features/queue/batch-reader.ts'
+import type { DecodedBatch } from '../../../../broker/features/queue/decoded-batch.ts'
 import { recompressInline } from '../../../../broker/wiring/compression-thread.ts'
 import { buildBatch } from '../../../../src/lib/records/builder.ts'
 import { recordsIn } from '../../../../src/lib/records/record.ts'

@@ -4,7 +4,7 @@ import { expect } from 'chai'
 
 import { startOffsetOf } from '../../../../broker/group/share/delivery-state.ts'
 import type { ShareGroupSettings } from '../../../../broker/group/share/share-settings.ts'
-import { cancelShareJob, retryShareJob } from '../../../../broker/share/jobs/job-changes.ts'
+import { cancelShareJob, retryShareJob } from '../../../../broker/features/queue/jobs/job-changes.ts'
 import { MemoryLetters } from './memory-letters.ts'
 import { VirtualQueue } from './schedule/virtual-queue.ts'
 

@@ -7,9 +7,9 @@ import {
   encodeDeliveryState,
   stateStartingAt
 } from '../../../../broker/group/share/delivery-state.ts'
-import { LetterIndex } from '../../../../broker/share/dead/letter-index.ts'
-import { NO_HISTORY, Turn, Wait } from '../../../../broker/share/schedule/parked-page.ts'
-import { ParkedRecords } from '../../../../broker/share/schedule/parked-records.ts'
+import { LetterIndex } from '../../../../broker/features/queue/dead/letter-index.ts'
+import { NO_HISTORY, Turn, Wait } from '../../../../broker/features/queue/schedule/parked-page.ts'
+import { ParkedRecords } from '../../../../broker/features/queue/schedule/parked-records.ts'
 import { noop } from '../../../../src/lib/base/async.ts'
 import { valueOf } from '../../../../src/lib/base/error-code.ts'
 import { seededRandom } from '../../../../src/lib/base/seeded-random.ts'

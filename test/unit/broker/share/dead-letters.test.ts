@@ -2,8 +2,8 @@
 
 import { expect } from 'chai'
 
-import { LetterTopics, type LetterTopicsDependencies } from '../../../../broker/share/dead/letter-topics.ts'
-import { DeadLetterWriter } from '../../../../broker/share/dead/letter-writer.ts'
+import { LetterTopics, type LetterTopicsDependencies } from '../../../../broker/features/queue/dead/letter-topics.ts'
+import { DeadLetterWriter } from '../../../../broker/features/queue/dead/letter-writer.ts'
 import { recompressInline } from '../../../../broker/wiring/compression-thread.ts'
 import { OPEN_ACCESS } from '../../../../src/lib/access/authorizer.ts'
 import { ErrorCode } from '../../../../src/lib/base/error-code.ts'

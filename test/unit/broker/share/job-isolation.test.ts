@@ -2,9 +2,9 @@
 
 import { expect } from 'chai'
 
-import { JobIsolation } from '../../../../broker/share/work/job-isolation.ts'
-import { StreamJobs } from '../../../../broker/share/work/stream-jobs.ts'
-import { WorkResponses } from '../../../../broker/share/work/work-responses.ts'
+import { JobIsolation } from '../../../../broker/features/queue/work/job-isolation.ts'
+import { StreamJobs } from '../../../../broker/features/queue/work/stream-jobs.ts'
+import { WorkResponses } from '../../../../broker/features/queue/work/work-responses.ts'
 import { FakeTime } from '../../../support/fake-time.ts'
 
 const JOB = { id: 1, topic: 't', partition: 0, offset: 0, timestamp: 0, headers: [], attempt: 1, lockId: 1 }

@@ -2,10 +2,10 @@
 
 import { expect } from 'chai'
 
-import type { PartitionId } from '../../../../broker/share/share-types.ts'
-import type { JobDependencies } from '../../../../broker/share/work/job-acquirer.ts'
-import { JobSource } from '../../../../broker/share/work/job-source.ts'
-import { WorkerTurns } from '../../../../broker/share/work/worker-turns.ts'
+import type { PartitionId } from '../../../../broker/features/queue/share-types.ts'
+import type { JobDependencies } from '../../../../broker/features/queue/work/job-acquirer.ts'
+import { JobSource } from '../../../../broker/features/queue/work/job-source.ts'
+import { WorkerTurns } from '../../../../broker/features/queue/work/worker-turns.ts'
 import { noop } from '../../../../src/lib/base/async.ts'
 import { ok } from '../../../../src/lib/base/error-code.ts'
 import { ErrorBoundary } from '../../../../src/lib/error-boundary.ts'

@@ -2,10 +2,10 @@
 
 import { expect } from 'chai'
 
-import type { RelayDependencies } from '../../../../broker/share/work/job-relay.ts'
-import { LeaderLink, type LinkOwner } from '../../../../broker/share/work/leader-link.ts'
-import { StreamJobs } from '../../../../broker/share/work/stream-jobs.ts'
-import { WorkResponses } from '../../../../broker/share/work/work-responses.ts'
+import type { RelayDependencies } from '../../../../broker/features/queue/work/job-relay.ts'
+import { LeaderLink, type LinkOwner } from '../../../../broker/features/queue/work/leader-link.ts'
+import { StreamJobs } from '../../../../broker/features/queue/work/stream-jobs.ts'
+import { WorkResponses } from '../../../../broker/features/queue/work/work-responses.ts'
 import { noop } from '../../../../src/lib/base/async.ts'
 import { ErrorBoundary } from '../../../../src/lib/error-boundary.ts'
 import { systemClock, systemTimers } from '../../../../src/lib/os/system.ts'

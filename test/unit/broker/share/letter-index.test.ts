@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { LetterIndex } from '../../../../broker/share/dead/letter-index.ts'
+import { LetterIndex } from '../../../../broker/features/queue/dead/letter-index.ts'
 
 describe('LetterIndex', () => {
   it('keeps the order of its entries through changes and a reload of the changed pages', () => {

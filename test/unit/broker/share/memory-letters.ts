@@ -1,6 +1,6 @@
 // The internal topic of dead jobs, with two partitions in memory.
 
-import { LetterTopics, type LetterTopicsDependencies } from '../../../../broker/share/dead/letter-topics.ts'
+import { LetterTopics, type LetterTopicsDependencies } from '../../../../broker/features/queue/dead/letter-topics.ts'
 import { EARLIEST } from '../../../../broker/replica/fetch/list-offsets.ts'
 import { recompressInline } from '../../../../broker/wiring/compression-thread.ts'
 import { EMPTY_IMAGE, type MetadataImage } from '../../../../src/lib/metadata/image.ts'

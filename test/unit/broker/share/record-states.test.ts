@@ -7,8 +7,8 @@ import {
   encodeDeliveryState,
   stateStartingAt
 } from '../../../../broker/group/share/delivery-state.ts'
-import { RecordStates } from '../../../../broker/share/record-states.ts'
-import type { Acknowledgement, AcknowledgeType } from '../../../../broker/share/share-types.ts'
+import { RecordStates } from '../../../../broker/features/queue/record-states.ts'
+import type { Acknowledgement, AcknowledgeType } from '../../../../broker/features/queue/share-types.ts'
 import { ErrorCode } from '../../../../src/lib/base/error-code.ts'
 import { seededRandom } from '../../../../src/lib/base/seeded-random.ts'
 

@@ -3,7 +3,7 @@
 import { expect } from 'chai'
 
 import { NOT_OPENED } from '../../../../broker/group/share/share-requests.ts'
-import { ShareManager, type ShareManagerDependencies } from '../../../../broker/share/share-manager.ts'
+import { ShareManager, type ShareManagerDependencies } from '../../../../broker/features/queue/share-manager.ts'
 import { ok } from '../../../../src/lib/base/error-code.ts'
 import { TableBudget } from '../../../../src/lib/base/memory/table-budget.ts'
 import { NODE } from '../../../../src/lib/base/principal.ts'

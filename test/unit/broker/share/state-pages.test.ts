@@ -10,7 +10,7 @@ import {
   stateStartingAt
 } from '../../../../broker/group/share/delivery-state.ts'
 import type { ShareStateUpdate } from '../../../../broker/group/share/share-requests.ts'
-import { StateWriter } from '../../../../broker/share/state-writer.ts'
+import { StateWriter } from '../../../../broker/features/queue/state-writer.ts'
 import { yieldToEventLoop } from '../../../../src/lib/base/async.ts'
 import { err, valueOf } from '../../../../src/lib/base/error-code.ts'
 import { NODE } from '../../../../src/lib/base/principal.ts'

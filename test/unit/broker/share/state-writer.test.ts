@@ -4,7 +4,7 @@ import { expect } from 'chai'
 
 import { decodeDeliveryState, stateStartingAt } from '../../../../broker/group/share/delivery-state.ts'
 import { NOT_OPENED, type OpenedState } from '../../../../broker/group/share/share-requests.ts'
-import { StateWriter } from '../../../../broker/share/state-writer.ts'
+import { StateWriter } from '../../../../broker/features/queue/state-writer.ts'
 import { deferred, yieldToEventLoop, type Deferred } from '../../../../src/lib/base/async.ts'
 import { err, ErrorCode, ok, type Fault, type Result } from '../../../../src/lib/base/error-code.ts'
 import { seededRandom } from '../../../../src/lib/base/seeded-random.ts'

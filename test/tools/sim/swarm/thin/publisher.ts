@@ -1,7 +1,7 @@
 // A client of `Records.Publish` that sends each attempt to any broker. It retries, replays and abandons calls, and
 // sometimes sends a used token with other records. A proxy delays some attempts until later calls have been made.
 
-import { decodeToken, encodeToken, EPOCH_MAX } from '../../../../../broker/records/publish/producer-token.ts'
+import { decodeToken, encodeToken, EPOCH_MAX } from '../../../../../broker/features/records/publish/producer-token.ts'
 import { valueOf, WeirError, type ErrorName } from '../../../../../src/lib/base/error-code.ts'
 import type { PublishRequest, PublishResponse, WireRecord } from '../../../../../src/lib/rpc/messages.ts'
 import { methods } from '../../../../../src/lib/rpc/protos.ts'

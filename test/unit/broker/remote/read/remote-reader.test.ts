@@ -3,9 +3,9 @@
 import { expect } from 'chai'
 
 import type { SegmentReadRequest } from '../../../../../broker/log/segment/segment-reader.ts'
-import { PIN_MS } from '../../../../../broker/remote/read/chunk-cache.ts'
-import type { RemoteLog } from '../../../../../broker/remote/read/remote-log.ts'
-import { RemoteReader } from '../../../../../broker/remote/read/remote-reader.ts'
+import { PIN_MS } from '../../../../../broker/features/bucket/read/chunk-cache.ts'
+import type { RemoteLog } from '../../../../../broker/features/bucket/read/remote-log.ts'
+import { RemoteReader } from '../../../../../broker/features/bucket/read/remote-reader.ts'
 import { sleep } from '../../../../../src/lib/base/async.ts'
 import { baseOffset } from '../../../../../src/lib/records/batch.ts'
 import { TierFixture } from '../../../src/lib/archive/tier-fixture.ts'

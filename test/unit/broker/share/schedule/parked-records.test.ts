@@ -3,10 +3,16 @@
 import { expect } from 'chai'
 
 import { PAGE_BYTES_MAX } from '../../../../../broker/group/share/delivery-state.ts'
-import { HashTable } from '../../../../../broker/share/schedule/hash-table.ts'
-import { hashKey } from '../../../../../broker/share/schedule/key-index.ts'
-import { NO_HISTORY, timeOf, Turn, Wait, type ParkedRecord } from '../../../../../broker/share/schedule/parked-page.ts'
-import { ParkedRecords } from '../../../../../broker/share/schedule/parked-records.ts'
+import { HashTable } from '../../../../../broker/features/queue/schedule/hash-table.ts'
+import { hashKey } from '../../../../../broker/features/queue/schedule/key-index.ts'
+import {
+  NO_HISTORY,
+  timeOf,
+  Turn,
+  Wait,
+  type ParkedRecord
+} from '../../../../../broker/features/queue/schedule/parked-page.ts'
+import { ParkedRecords } from '../../../../../broker/features/queue/schedule/parked-records.ts'
 import { noop } from '../../../../../src/lib/base/async.ts'
 import { seededRandom } from '../../../../../src/lib/base/seeded-random.ts'
 

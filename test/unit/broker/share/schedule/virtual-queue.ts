@@ -10,8 +10,12 @@ import {
 } from '../../../../../broker/group/share/share-requests.ts'
 import type { ShareGroupSettings } from '../../../../../broker/group/share/share-settings.ts'
 import type { Partition } from '../../../../../broker/replica/partition.ts'
-import { ShareManager, type ShareManagerDependencies } from '../../../../../broker/share/share-manager.ts'
-import type { AcknowledgeType, ShareConsumer, SharePartitionStatus } from '../../../../../broker/share/share-types.ts'
+import { ShareManager, type ShareManagerDependencies } from '../../../../../broker/features/queue/share-manager.ts'
+import type {
+  AcknowledgeType,
+  ShareConsumer,
+  SharePartitionStatus
+} from '../../../../../broker/features/queue/share-types.ts'
 import { dueTimeHeader } from '../../../../../src/lib/base/due-time.ts'
 import { ok, valueOf, WeirError } from '../../../../../src/lib/base/error-code.ts'
 import { TableBudget } from '../../../../../src/lib/base/memory/table-budget.ts'

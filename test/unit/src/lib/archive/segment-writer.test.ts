@@ -2,8 +2,8 @@
 
 import { expect } from 'chai'
 
-import { RemoteReader } from '../../../../../broker/remote/read/remote-reader.ts'
-import { readPieces } from '../../../../../broker/remote/restore/point-reader.ts'
+import { RemoteReader } from '../../../../../broker/features/bucket/read/remote-reader.ts'
+import { readPieces } from '../../../../../broker/features/bucket/restore/point-reader.ts'
 import { decodeObject, encodeObject } from '../../../../../src/lib/archive/envelope.ts'
 import { partKey } from '../../../../../src/lib/archive/keys.ts'
 import { MANIFEST_NODE } from '../../../../../src/lib/archive/manifest-node.ts'

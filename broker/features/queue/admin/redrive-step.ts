@@ -1,0 +1,30 @@
+// What the two kinds of redrive step share: that over the index of dead jobs, and that over the dead-letter topic.
+
+import type { Access } from '../../../../src/lib/access/authorizer.ts'
+import type { MetadataImage } from '../../../../src/lib/metadata/image.ts'
+import type { RedriveQueueResponse, RedriveRange } from '../../../../src/lib/rpc/messages.ts'
+import { okStatus } from '../../../../src/lib/rpc/status-codec.ts'
+import type { BrokerCalls } from '../../../cluster/broker-calls.ts'
+import type { GroupCoordinator } from '../../../group/group-coordinator.ts'
+import type { SharePartitionState } from '../../../group/share/share-requests.ts'
+import type { ShareGroupSettings } from '../../../group/share/share-settings.ts'
+
+export interface RedriveDependencies {
+  readonly access: Access
+  readonly brokerCalls: BrokerCalls
+  readonly groups: GroupCoordinator
+  image(): MetadataImage
+  settingsOf(groupId: string, isWorkerQueue?: boolean): ShareGroupSettings
+}
+
+export interface QueueStates {
+  readonly groupId: string
+  readonly partitions: readonly SharePartitionState[]
+}
+
+export type StepResult = Omit<RedriveQueueResponse, 'deadLetterTopic' | 'cursor'> & {
+  /** The work that is left. */
+  readonly ranges: readonly RedriveRange[]
+}
+
+export const NO_PROGRESS = { redriven: 0, skipped: [], expiredOffsets: 0, status: okStatus }
