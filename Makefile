@@ -5,8 +5,8 @@ SOURCE_DIRS := src controller broker test
 COMMA := ,
 
 # Tests that have their own targets, because they take minutes each or need third-party clients.
-LONG := $(addprefix dist/test/system/,e2e/long/% interop/% console/browser/% buckets/% deploy/% examples/% kubernetes/% \
-	platforms/%)
+LONG := $(addprefix dist/test/system/,e2e/long/% interop/% console/browser/% features/bucket/stores/% deploy/% \
+	examples/% kubernetes/% platforms/%)
 # The system tests and the tests of tools. They belong to `make test-slow`, except for SMOKE.
 SLOW_DIRS := dist/test/system/% dist/test/tools/%
 SMOKE := dist/test/system/e2e/failover.test.js dist/test/system/docs/manual.test.js
@@ -14,9 +14,10 @@ SMOKE := dist/test/system/e2e/failover.test.js dist/test/system/docs/manual.test
 SUITE = $(filter-out $(LONG),$(sort $(shell find dist/test -name '*.test.js')))
 FAST_FILES = $(SMOKE) $(filter-out $(SLOW_DIRS),$(SUITE))
 SLOW_FILES = $(filter-out $(FAST_FILES),$(SUITE))
-SAMPLE_DIRS := $(patsubst %,dist/test/system/%/%,console diagnosis package queue records registry worker) \
+SAMPLE_DIRS := $(patsubst %,dist/test/system/%/%,console diagnosis package features/queue features/records \
+	features/schema/registry) \
 	dist/test/system/memory/floods.% dist/test/system/memory/table-budget.% \
-	dist/test/tools/mutants/% dist/test/tools/sim/checkers/% dist/test/tools/sim/job-failover-%
+	dist/test/tools/mutants/% dist/test/tools/sim/checkers/% dist/test/tools/sim/features/queue/job-failover-%
 # The number of test files that run in parallel: two per core, because many tests spend their time waiting for clusters.
 TEST_JOBS ?= $(shell node -p 'Math.min(2 * os.availableParallelism(), 12)')
 PARALLEL_MOCHA = $(MOCHA) --parallel --jobs $(TEST_JOBS)
@@ -270,7 +271,7 @@ schema-verdicts: build
 
 # Tests data contracts and GUIDs. With REGISTRY=URL, compares with that empty Confluent registry, and writes to it.
 schema-contracts: build
-	@WEIR_TEST_REGISTRY=$(REGISTRY) node_modules/.bin/mocha dist/test/system/registry/contracts.test.js
+	@WEIR_TEST_REGISTRY=$(REGISTRY) node_modules/.bin/mocha dist/test/system/features/schema/registry/contracts.test.js
 
 # Fuzzes every listener of a cluster. Options: LISTENER=kafka,sasl and DURATION=seconds per listener (default 60).
 fuzz: build
@@ -293,7 +294,7 @@ interop-mirrors: build
 # Tests tiering and restores on a directory, MinIO and SeaweedFS, which micromamba installs. STORES=directory,minio
 # selects stores. SHORT=1 omits the tests with `@slow` in their title.
 test-buckets: build
-	@.ci/with-object-servers $(MOCHA) --exit $(if $(SHORT),--fgrep @slow --invert) 'dist/test/system/buckets/*.test.js'
+	@.ci/with-object-servers $(MOCHA) --exit $(if $(SHORT),--fgrep @slow --invert) 'dist/test/system/features/bucket/stores/*.test.js'
 
 # Tests deploy/ with Prometheus, Helm, Compose and network namespaces. A test is skipped, with the reason, if it lacks a
 # program or root privileges. SHORT=1 omits the tests with `@slow` in their title.

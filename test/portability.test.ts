@@ -17,7 +17,7 @@ const SKIPS = /\.skip\(\)|\/host-features\.ts'/
 /** These files use such a path or address only as data, or only in tests that `make test` omits. */
 const HARMLESS = [
   'test/unit/broker/listener/kafka/endpoints.test.ts',
-  'test/unit/broker/remote/topic-access.test.ts',
+  'test/unit/broker/features/bucket/topic-access.test.ts',
   'test/unit/src/cli/completion.test.ts',
   'test/unit/src/cli/host-plan.test.ts',
   'test/unit/src/cli/process.test.ts',

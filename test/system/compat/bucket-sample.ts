@@ -1,7 +1,7 @@
 // The form of a bucket's compatibility sample.
 
 import type { Weir } from '../../../src/client/types.ts'
-import { contents } from '../../tools/sim/restore-scenario.ts'
+import { contents } from '../../tools/sim/features/bucket/restore-scenario.ts'
 
 export const BUCKET_SAMPLES = 'test/fixtures/bucket'
 /** A gzipped JSON object that maps each key to its content in base64. */

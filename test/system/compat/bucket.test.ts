@@ -6,7 +6,7 @@ import { gunzipSync } from 'node:zlib'
 import { expect } from 'chai'
 
 import { repoPath } from '../../support/paths.ts'
-import { restore, restoreScenario } from '../../tools/sim/restore-scenario.ts'
+import { restore, restoreScenario } from '../../tools/sim/features/bucket/restore-scenario.ts'
 import { BUCKET_SAMPLES, CONTENT_FILE, describeContent, OBJECTS_FILE } from './bucket-sample.ts'
 
 const COPY_URL = 's3://other/copy'

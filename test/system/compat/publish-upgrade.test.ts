@@ -7,7 +7,7 @@ import { LocalCluster } from '../../../src/cli/local/local-cluster.ts'
 import { connect } from '../../../src/client/index.ts'
 import { valueOf } from '../../../src/lib/base/error-code.ts'
 import { skip } from '../interop/external-program.ts'
-import { record, ThinClient } from '../records/thin-client.ts'
+import { record, ThinClient } from '../features/records/thin-client.ts'
 import { buildEarlierRelease, EARLIER_RELEASES } from './earlier-release/build.ts'
 import { rollNodes } from './earlier-release/roll.ts'
 

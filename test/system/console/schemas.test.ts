@@ -18,7 +18,7 @@ import { BUILTIN_AGE_MS, Decoders, DECODERS_MAX } from '../../../src/web/console
 import { schemaRoutes } from '../../../src/web/console/server/routes/schemas.ts'
 import { Hono } from '../../../src/web/http/server/hono-package.ts'
 import { FakeTime } from '../../support/fake-time.ts'
-import { range, TestQueue } from '../queue/test-queue.ts'
+import { range, TestQueue } from '../features/queue/test-queue.ts'
 import type { ConsoleClient } from './console-client.ts'
 import { consoleCluster, passwordOf, secureConsoleCluster, type SecureConsoleCluster } from './console-cluster.ts'
 import { BIG_ID, orderJson, registerOrders, UNKNOWN_SCHEMA } from './schema-samples.ts'

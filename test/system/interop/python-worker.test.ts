@@ -7,7 +7,7 @@ import { expect } from 'chai'
 
 import { useCluster } from '../../support/cluster-fixture.ts'
 import { repoPath } from '../../support/paths.ts'
-import { header, numbers, useQueues, waitFor } from '../worker/queue-fixture.ts'
+import { header, numbers, useQueues, waitFor } from '../features/queue/worker/queue-fixture.ts'
 import { killChild, startChild } from './child-processes.ts'
 import { isSelected } from './clients.ts'
 import { skip } from './external-program.ts'

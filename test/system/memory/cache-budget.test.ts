@@ -16,7 +16,7 @@ import { buildBatch } from '../../../src/lib/records/builder.ts'
 import { FakeTime } from '../../support/fake-time.ts'
 import { until } from '../../support/ledger.ts'
 import { repoPath, sourceFiles } from '../../support/paths.ts'
-import { numbered, record, ThinClient } from '../records/thin-client.ts'
+import { numbered, record, ThinClient } from '../features/records/thin-client.ts'
 import { scrape } from './overload.ts'
 
 const MIB = 1024 * 1024

@@ -6,7 +6,7 @@ import { LocalCluster } from '../../../src/cli/local/local-cluster.ts'
 import { connect } from '../../../src/client/index.ts'
 import { methods } from '../../../src/lib/rpc/protos.ts'
 import { until } from '../../support/ledger.ts'
-import { numbered, record, ThinClient } from '../records/thin-client.ts'
+import { numbered, record, ThinClient } from '../features/records/thin-client.ts'
 import { peakRssMib, scrape } from './overload.ts'
 import { framed, RawClients } from './raw-clients.ts'
 

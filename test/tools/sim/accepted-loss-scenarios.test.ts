@@ -6,7 +6,7 @@ import { deferred, noop } from '../../../src/lib/base/async.ts'
 import type { Transaction } from '../../../src/client/types.ts'
 import { batchBytes, lastOffset } from '../../../src/lib/records/batch.ts'
 import { QUARANTINE_DIR } from '../../../src/lib/storage/quarantine-format.ts'
-import { bucketScenario, type BucketClusterOptions, type BucketScenario } from './bucket-scenario.ts'
+import { bucketScenario, type BucketClusterOptions, type BucketScenario } from './features/bucket/bucket-scenario.ts'
 import { drain, numbered } from './scenario-records.ts'
 import type { SimNode } from './sim-node.ts'
 

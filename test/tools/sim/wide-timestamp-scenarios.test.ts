@@ -7,7 +7,7 @@ import { ErrorCode } from '../../../src/lib/base/error-code.ts'
 import { produce } from '../../../src/lib/kafka/messages/record-messages.ts'
 import { exactTimestamps, INT64_MAX, NANOSECONDS, wideBatch } from '../../support/wide-batch.ts'
 import type { SimCluster } from './cluster.ts'
-import { restore, restoreScenario, type RestoreScenario } from './restore-scenario.ts'
+import { restore, restoreScenario, type RestoreScenario } from './features/bucket/restore-scenario.ts'
 
 const topic = 'nanos'
 const MAX = Number.MAX_SAFE_INTEGER

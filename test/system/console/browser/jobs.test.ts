@@ -7,7 +7,7 @@ import type { Locator, Page } from 'playwright-core'
 
 import { noop } from '../../../../src/lib/base/async.ts'
 import type { Worker } from '../../../../src/client/types.ts'
-import { range, TestQueue } from '../../queue/test-queue.ts'
+import { range, TestQueue } from '../../features/queue/test-queue.ts'
 import { consoleCluster, type ConsoleCluster } from '../console-cluster.ts'
 import { audit, useBrowser } from './harness.ts'
 import { cellsOf, expectNoMarkup, MARKUP } from './page-content.ts'

@@ -4,7 +4,7 @@ import { expect } from 'chai'
 import type { Page } from 'playwright-core'
 
 import type { Worker } from '../../../../src/client/types.ts'
-import { idOf, TestQueue } from '../../queue/test-queue.ts'
+import { idOf, TestQueue } from '../../features/queue/test-queue.ts'
 import { consoleCluster, type ConsoleCluster } from '../console-cluster.ts'
 import { audit, useBrowser } from './harness.ts'
 import { cellsOf, expectNoMarkup, MARKUP, rowOf } from './page-content.ts'

@@ -5,7 +5,7 @@ import type { Page } from 'playwright-core'
 
 import { noop } from '../../../../src/lib/base/async.ts'
 import { createSerializer } from '../../../../src/client/schema/serializer.ts'
-import { range, TestQueue } from '../../queue/test-queue.ts'
+import { range, TestQueue } from '../../features/queue/test-queue.ts'
 import { consoleCluster, type ConsoleCluster } from '../console-cluster.ts'
 import { avroRecord, BIG_ID, ORDER_FIELDS, orderJson, registerOrders, UNKNOWN_SCHEMA } from '../schema-samples.ts'
 import { audit, useBrowser } from './harness.ts'

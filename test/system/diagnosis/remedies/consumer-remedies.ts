@@ -5,7 +5,7 @@ import type { ActiveJob, JobHandler, WorkerOptions } from '../../../../src/clien
 import { joinGroup, offsetCommit, syncGroup } from '../../../../src/lib/kafka/messages/group-messages.ts'
 import { writeTxnMarkers } from '../../../../src/lib/kafka/messages/transaction-messages.ts'
 import { OFFSETS_TOPIC } from '../../../../src/lib/metadata/topic-name.ts'
-import { hang } from '../../../tools/sim/job-scenario.ts'
+import { hang } from '../../../tools/sim/features/queue/job-scenario.ts'
 import { KafkaClient } from '../../../tools/sim/kafka-client.ts'
 import { ProcessLifetime } from '../../../tools/sim/process-lifetime.ts'
 import { HOUR_MS, type Settings, type SimulatedRemedy, type SimulatedState } from './simulated-state.ts'

@@ -5,8 +5,8 @@ import { expect } from 'chai'
 
 import { noop } from '../../../../src/lib/base/async.ts'
 import { OFFSETS_TOPIC } from '../../../../src/lib/metadata/topic-name.ts'
-import { BUCKET_URL } from '../../../tools/sim/bucket-scenario.ts'
-import { contents, localStart, TIERED } from '../../../tools/sim/restore-scenario.ts'
+import { BUCKET_URL } from '../../../tools/sim/features/bucket/bucket-scenario.ts'
+import { contents, localStart, TIERED } from '../../../tools/sim/features/bucket/restore-scenario.ts'
 import { HOUR_MS, type SimulatedRemedy, type SimulatedState } from './simulated-state.ts'
 
 const ask = 'explain t'

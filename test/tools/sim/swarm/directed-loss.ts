@@ -6,7 +6,7 @@ import { DEAD_JOBS_NAMES, OFFSETS_TOPIC } from '../../../../src/lib/metadata/top
 import type { BrokerDiskFaults } from '../broker-disk-faults.ts'
 import { loseWrites } from '../disk-corruption.ts'
 import type { Operator } from './operator.ts'
-import { DEAD_LETTER_TOPIC, GROUP } from './swarm-queue.ts'
+import { DEAD_LETTER_TOPIC, GROUP } from './queue/swarm-queue.ts'
 import type { Swarm } from './swarm.ts'
 
 const WITHIN_MS = 15_000

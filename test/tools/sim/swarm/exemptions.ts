@@ -9,8 +9,8 @@ import { isDamaged } from '../checkers/partition-history.ts'
 import { expectTrueVerdicts } from '../settled-verdicts.ts'
 import { KafkaConnections } from './kafka-connections.ts'
 import { readReplicas } from './kafka-readers.ts'
-import type { Queue } from './queue.ts'
-import { GROUP } from './swarm-queue.ts'
+import type { Queue } from './queue/queue.ts'
+import { GROUP } from './queue/swarm-queue.ts'
 import type { Swarm } from './swarm.ts'
 
 const HISTORY_CHECKERS = new Set(['swarm', 'retention', 'group', 'progress', 'bucket', 'mirror', 'restore', 'schemas'])

@@ -33,8 +33,8 @@ import { consumeAlone, consumeInGroup, copyExactlyOnce, produceRecords } from '.
 import { swapAddresses } from './swapped-addresses.ts'
 import { CODEC_NAMES, drawSwarmPlan } from './swarm-plan.ts'
 import { createSwarm, type Swarm } from './swarm.ts'
-import { publishRecords } from './thin/publisher.ts'
-import { subscribeAlone, subscribeInGroup } from './thin/subscribers.ts'
+import { publishRecords } from './records/publisher.ts'
+import { subscribeAlone, subscribeInGroup } from './records/subscribers.ts'
 
 const RECOVERED_WITHIN_MS = 15_000
 const MOVED_WITHIN_MS = 15_000

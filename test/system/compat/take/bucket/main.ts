@@ -5,8 +5,8 @@ import { gzipSync } from 'node:zlib'
 
 import { noop } from '../../../../../src/lib/base/async.ts'
 import { repoPath } from '../../../../support/paths.ts'
-import { BUCKET_URL } from '../../../../tools/sim/bucket-scenario.ts'
-import { fill, localStart, restoreScenario, TIERED } from '../../../../tools/sim/restore-scenario.ts'
+import { BUCKET_URL } from '../../../../tools/sim/features/bucket/bucket-scenario.ts'
+import { fill, localStart, restoreScenario, TIERED } from '../../../../tools/sim/features/bucket/restore-scenario.ts'
 import { numbered, produce } from '../../../../tools/sim/scenario-records.ts'
 import { BUCKET_SAMPLES, CONTENT_FILE, describeContent, OBJECTS_FILE } from '../../bucket-sample.ts'
 

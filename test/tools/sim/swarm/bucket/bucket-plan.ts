@@ -2,7 +2,7 @@
 
 import { DAY_MS } from '../../../../../src/lib/config/key.ts'
 import type { Random } from '../../../../../src/lib/ports.ts'
-import { BUCKET_URL } from '../../bucket-scenario.ts'
+import { BUCKET_URL } from '../../features/bucket/bucket-scenario.ts'
 import type { Feature } from '../features.ts'
 
 /** Only a restored cluster may write to the second bucket. */

@@ -3,7 +3,7 @@
 import { expect } from 'chai'
 
 import { copyId } from '../../../../../src/client/schema/import/copy-id.ts'
-import { record, referrer, RegistryFixture } from '../../../broker/schema/registry-fixture.ts'
+import { record, referrer, RegistryFixture } from '../../../broker/features/schema/registry-fixture.ts'
 
 describe('copying one schema id', () => {
   it('declines if the source has replaced a referenced version', async () => {

@@ -6,7 +6,7 @@ import { expect } from 'chai'
 
 import { CopyRun } from '../../../../../src/client/schema/import/copy-run.ts'
 import { copyVersions } from '../../../../../src/client/schema/import/copy-versions.ts'
-import { RegistryFixture } from '../../../broker/schema/registry-fixture.ts'
+import { RegistryFixture } from '../../../broker/features/schema/registry-fixture.ts'
 
 describe('comparing two equal registries', () => {
   it('pauses after every 1,000 versions', async () => {
