@@ -76,7 +76,8 @@ export class BrokerReadiness {
 
   /** Checks readiness now, without waiting for the next periodic check. Calls `onChange` if readiness has changed. */
   check(): void {
-    const [before, now] = [this.#reported, this.current]
+    const before = this.#reported
+    const now = this.current
     this.#reported = now
     if (now.state === 'disconnected' && (before.state !== now.state || before.ready !== now.ready)) {
       this.#deps.logger.warn('no active controller, serving from the last known metadata', { ready: now.ready })

@@ -8,7 +8,8 @@ import { PARTITIONS_PER_CALL, type BrokerCalls } from './broker-calls.ts'
 
 const CALLER = { principal: NODE, timeoutMs: 2_000 }
 /** The ListOffsets timestamps that select the high watermark and the log start offset. */
-const [LATEST, EARLIEST] = [-1, -2]
+const LATEST = -1
+const EARLIEST = -2
 
 type Calls = Pick<BrokerCalls, 'callLeaders'>
 type Partition = TopicPartition & { readonly topicId: string }

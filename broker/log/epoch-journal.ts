@@ -185,7 +185,8 @@ export class EpochJournal {
 
   async #sync(): Promise<void> {
     const copies = this.#current ?? this.#startFile(this.#all)
-    const [changes, number] = [this.#changes, this.#number]
+    const changes = this.#changes
+    const number = this.#number
     try {
       const results = await Promise.allSettled(copies.map((file) => file.sync()))
       for (const result of results) if (result.status === 'rejected') throw result.reason

@@ -165,7 +165,8 @@ export class TransactionIds implements LimitedShard {
 
   #evictionTest(): (entry: TransactionEntry) => boolean {
     const { clock } = this.#context
-    const [agreedMs, monotonicMs] = [clock.agreedMs() ?? 0, clock.monotonicMs()]
+    const agreedMs = clock.agreedMs() ?? 0
+    const monotonicMs = clock.monotonicMs()
     return ({ requestedMs, state }) =>
       isProvisional(state.provisionalSinceMs, state.lastUpdateMs) &&
       !isOpen(state) &&

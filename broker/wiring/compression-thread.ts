@@ -36,7 +36,8 @@ export function compressionThread(): RecompressBatch {
 
 /** Uses separate threads, so that validation does not wait for slow compression. */
 export function validationThread(): ValidateBatch {
-  const [bounded, unbounded] = [lazyThread(), lazyThread()]
+  const bounded = lazyThread()
+  const unbounded = lazyThread()
   return async (batch, limits, allowance) => {
     const thread = allowance === undefined ? unbounded() : bounded()
     const result = await thread.call('validate', [new Uint8Array(batch), limits, allowance])

@@ -131,7 +131,8 @@ export class GroupLagMetrics {
     const { groups, metrics } = this.#deps
     const limits = LIMITS[state]
     const found: GroupOffset[] = []
-    let [count, characters] = [0, 0]
+    let count = 0
+    let characters = 0
     const hasRoom = () => count < limits.groups && found.length < limits.partitions && characters < limits.characters
     while (count < groupIds.length && hasRoom()) {
       const step = groupIds.slice(count, count + GROUPS_PER_STEP)

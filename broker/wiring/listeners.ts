@@ -211,7 +211,8 @@ function limitConnections(
   const derived = Math.min(defaultMax, Math.floor(memory.bytes / BUDGET_BYTES_PER_CONNECTION))
   const limit = () => capConnections(openFilesMax, isDefault() ? derived : live.values['max.connections'])
   const warnIfLowered = () => {
-    const [maxConnections, connections] = [live.values['max.connections'], limit()]
+    const maxConnections = live.values['max.connections']
+    const connections = limit()
     if (connections >= (isDefault() ? FEW_CONNECTIONS : maxConnections)) return
     logger.warn('lowering max.connections to fit the open file limit (ulimit -n)', {
       openFilesMax,
@@ -232,7 +233,8 @@ function createClientHandlers(
 ): readonly Handler[] {
   const { clock, disk, metrics, onInternalError, random, timers } = ports
   const { losses, replicas } = backends
-  const [dir, staticConfig] = [config['data.dir'], backends.membership.live.file]
+  const dir = config['data.dir']
+  const staticConfig = backends.membership.live.file
   const { access, quotas } = backends.security
   const { adminCalls, brokerCalls, brokerId, controllers, image, metadata, peers, readiness } = backends.membership
   const { groups, internalTopics, addOrVerifyPartition, producerIds, runtimes, transactions } = backends.coordinators

@@ -72,7 +72,8 @@ class ChangeList {
   }
 
   add(record: MetadataRecord): void {
-    const [before, after] = [this.#before, this.#after]
+    const before = this.#before
+    const after = this.#after
     switch (record.kind) {
       case 'clusterId':
         this.list.push({ type: 'cluster-created', featureLevel: after.featureLevel })

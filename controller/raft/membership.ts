@@ -96,7 +96,8 @@ function isCaughtUp(state: RaftState, follower: Progress): boolean {
 
 export function followerStatus(state: RaftState, follower: Progress): FollowerStatus {
   const { id, role, match, next, recentActive, canVote } = follower
-  const [live, caughtUp] = [isLive(state, follower), isCaughtUp(state, follower)]
+  const live = isLive(state, follower)
+  const caughtUp = isCaughtUp(state, follower)
   return { id, role, match, next, state: follower.state, recentActive, canVote, live, caughtUp }
 }
 

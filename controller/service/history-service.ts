@@ -87,7 +87,8 @@ export class HistorySearches {
     const page = { entries: [] as HistoryEntry[], ...(completeSinceMs !== undefined && { completeSinceMs }) }
     const viewer = viewerOf(access, caller.principal)
     const storedFilter = { ...request, types: storedTypes(types) }
-    let [parsedChars, pageBytes] = [0, 0]
+    let parsedChars = 0
+    let pageBytes = 0
     for (const record of controller.history.records().toReversed()) {
       if (!mayMatch(record, storedFilter)) continue
       if (parsedChars >= CHARS_PER_TICK) {

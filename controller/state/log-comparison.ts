@@ -129,7 +129,8 @@ export function epochBefore({ epochs }: LogReport, offset: number): number {
 /** True if `log` has the records of `other` before `offset`. An offset and an epoch identify all earlier records. */
 function contains(log: LogReport, other: LogReport, offset: number): boolean {
   if (offset > log.endOffset) return false
-  const [own, expected] = [epochBefore(log, offset), epochBefore(other, offset)]
+  const own = epochBefore(log, offset)
+  const expected = epochBefore(other, offset)
   if (own >= 0) return own === expected || expected < 0
   // Epochs never decrease within a log, so the first reported one is an upper bound for all earlier records.
   return !log.epochs.some(({ epoch }) => epoch >= 0 && epoch < expected)
@@ -140,7 +141,8 @@ function newestOf(logs: readonly LogReport[]): LogReport {
 }
 
 function compareRecency(a: LogReport, b: LogReport): number {
-  const [epochOfA, epochOfB] = [epochBefore(a, Infinity), epochBefore(b, Infinity)]
+  const epochOfA = epochBefore(a, Infinity)
+  const epochOfB = epochBefore(b, Infinity)
   return (
     // A log whose records have all been deleted has no epoch.
     (epochOfA < 0 || epochOfB < 0 ? 0 : epochOfA - epochOfB) ||

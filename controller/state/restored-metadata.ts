@@ -306,7 +306,8 @@ function rotated(ids: readonly number[], by: number): number[] {
 function partitionDifferences({ name, partitions }: TopicImage, holders: FoundTopic['holders']): TopicDifference[] {
   const numbers = partitionNumbers(partitions, holders)
   const hasMoved = (partition: number) => {
-    const [before, found] = [partitions[partition]?.replicas, holders.get(partition)]
+    const before = partitions[partition]?.replicas
+    const found = holders.get(partition)
     if (before === undefined || found === undefined) return false
     return before.length !== found.length || before.some((id) => !found.includes(id))
   }

@@ -31,7 +31,8 @@ export function decideTime({ current, hasWaited, readings, silentMachines, sprea
     return sorted.find(({ machineId }) => (votes += 1 / nodesByMachine.get(machineId)!) > machines / 2 + EPSILON)!
       .timeMs
   }
-  const [earliestMs, latestMs] = [majorityEnd(ascending.toReversed()), majorityEnd(ascending)]
+  const earliestMs = majorityEnd(ascending.toReversed())
+  const latestMs = majorityEnd(ascending)
   const hasQuorum = readings.length > 1 && (machines >= OUTVOTING_MACHINES || machines > silentMachines)
   if (current.agreed) {
     return hasQuorum ? { agreed: true, timeMs: Math.min(Math.max(current.timeMs, earliestMs), latestMs) } : current

@@ -155,7 +155,8 @@ export class Timekeeper {
    */
   #countSilentMachines(nodes: readonly TimedNode[], haveAllReported: boolean): number {
     const machinesByHost = new Map<string, number>()
-    const [silent, reporting] = [new Set<number | string>(), new Set<number>()]
+    const silent = new Set<number | string>()
+    const reporting = new Set<number>()
     for (const node of nodes) {
       const reading = this.#readingOf(node)
       const machineId = reading?.machineId ?? this.#reports.get(keyOf(node))?.machineId
@@ -175,7 +176,8 @@ export class Timekeeper {
   #readingOf(node: TimedNode): ClockReading | undefined {
     const { clock, nodeId } = this.#deps
     if (node.kind === 'controller' && node.id === nodeId) return clock.reading
-    const [report, nowMs] = [this.#reports.get(keyOf(node)), clock.monotonicMs()]
+    const report = this.#reports.get(keyOf(node))
+    const nowMs = clock.monotonicMs()
     if (report?.machineId === undefined || nowMs - report.receivedMs > READING_VALID_MS) return undefined
     return { machineId: report.machineId, timeMs: report.time.at(nowMs) }
   }

@@ -173,7 +173,8 @@ export function utcText(ms: number): string {
 
 /** Formats a timestamp in UTC, followed by the local time if that differs. */
 export function timeText(ms: number): string {
-  const [date, utc] = [new Date(ms), utcText(ms)]
+  const date = new Date(ms)
+  const utc = utcText(ms)
   return !date.getTimezoneOffset() ? utc : `${utc}, local time ${date.toLocaleString('sv-SE')}`
 }
 

@@ -108,7 +108,8 @@ export class QueueWorkers {
     if (report.kind === 'crashed') return void this.#crashed++
     const job = `${report.partition} ${report.offset}`
     if (report.kind === 'started') {
-      const [previous, attempt] = [this.#attempts.get(job), { restartedMs: 0 }]
+      const previous = this.#attempts.get(job)
+      const attempt = { restartedMs: 0 }
       if (previous !== undefined) previous.restartedMs = this.#nowMs()
       this.#attempts.set(job, attempt)
       worker.running.set(job, attempt)

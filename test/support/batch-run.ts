@@ -33,7 +33,8 @@ export async function runBatch<Task, Result>(
       process.stderr.write(text)
     }
   })
-  let [done, cpuMs] = [0, 0]
+  let done = 0
+  let cpuMs = 0
   await pool.all(next, (task, outcome) => {
     done++
     if ('cpuMs' in outcome) cpuMs += outcome.cpuMs

@@ -58,7 +58,8 @@ export function decodeRequest<Req extends Shape>(api: Api<Req>, frame: Buffer): 
  * the same length.
  */
 export function replaceAddress(frame: Buffer, from: string, to: string): void {
-  const [old, replacement] = [encodeAddress(from), encodeAddress(to)]
+  const old = encodeAddress(from)
+  const replacement = encodeAddress(to)
   for (let at = frame.indexOf(old); at >= 0; at = frame.indexOf(old, at + old.length)) replacement.copy(frame, at)
 }
 

@@ -16,7 +16,9 @@ export async function setKafkaPassword(
   name: string,
   password: string
 ): Promise<void> {
-  const [cert, salt, iterations] = [readFileSync(admin.cert!), randomBytes(16), 4_096]
+  const cert = readFileSync(admin.cert!)
+  const salt = randomBytes(16)
+  const iterations = 4_096
   const salted = await saltedPassword('SCRAM-SHA-256', password, salt, iterations)
   const client = await KafkaClient.connect(address, { ca: readFileSync(admin.ca!), cert, key: cert })
   const upsertions = [{ name, mechanism: 1, iterations, salt, saltedPassword: salted }]

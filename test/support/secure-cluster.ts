@@ -26,7 +26,8 @@ export async function secureCluster(dir: string): Promise<SecureCluster> {
   const clusterId = { 'cluster.id': 'secure' }
   const options = { controllers: 1, brokers: 1, brokerConfig: clusterId, controllerConfig: clusterId }
   const cluster = await startCluster(options)
-  const [controller, broker] = [cluster.controller(1), cluster.broker(1)]
+  const controller = cluster.controller(1)
+  const broker = cluster.broker(1)
   const nodes = await secureNodes(
     dir,
     'secure',
@@ -34,7 +35,8 @@ export async function secureCluster(dir: string): Promise<SecureCluster> {
     30
   )
   await secureClient(dir, 'admin', cluster, 30)
-  const [ca, adminCert] = [join(dir, 'ca.pem'), join(dir, 'clients', 'admin.pem')]
+  const ca = join(dir, 'ca.pem')
+  const adminCert = join(dir, 'clients', 'admin.pem')
   const asAdmin = () => connect({ bootstrap: cluster.bootstrap, tls: { ca, cert: adminCert } })
   return {
     cluster,

@@ -167,7 +167,8 @@ describe('TcpProxy', () => {
   })
 
   it('closes only idle connections, and only while the idle timeout is enabled', async () => {
-    const [idle, busy] = [await open(), await open()]
+    const idle = await open()
+    const busy = await open()
     proxy.closeIdleAfter(1_000)
     await advance(999)
     await send(busy.server, 'a')

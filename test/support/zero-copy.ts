@@ -2,7 +2,8 @@
 
 import { statfsSync } from 'node:fs'
 
-const [EXT4, XFS] = [0xef53, 0x58465342]
+const EXT4 = 0xef53
+const XFS = 0x58465342
 
 export function expectsZeroCopy(dir: string): boolean {
   return process.platform === 'linux' && [EXT4, XFS].includes(statfsSync(dir).type)

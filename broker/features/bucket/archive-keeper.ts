@@ -105,7 +105,8 @@ export class ArchiveKeeper {
 
   async #check(): Promise<void> {
     if (this.#rank < 0) return
-    const [image, bucket] = [this.#deps.image(), this.#deps.archives.own!]
+    const image = this.#deps.image()
+    const bucket = this.#deps.archives.own!
     if (this.#offer !== undefined && image.remote.archives.has(this.#offer.archiveId)) this.#offer = undefined
     if (needsArchive(image)) return this.#start(bucket)
     this.#neededSinceMs = undefined

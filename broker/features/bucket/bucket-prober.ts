@@ -18,7 +18,8 @@ export function bucketProber(
 ): () => Promise<ProbeBucketResponse> {
   const { url } = archives
   const findError = async () => {
-    const [bucket, archive] = [archives.own, currentArchive(image())]
+    const bucket = archives.own
+    const archive = currentArchive(image())
     if (bucket === undefined) return ''
     if (archive === undefined) return bucket.fault?.message ?? `the cluster has not created its archive in ${url} yet`
     await archives.verify(archive.id)

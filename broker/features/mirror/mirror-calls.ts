@@ -91,7 +91,8 @@ export function mirrorCalls(deps: MirrorCallsDependencies): MirrorCalls {
       const failure = denied.faults.find((error) => error !== undefined)
       const grants = failure === undefined ? [...adding(only(add, false)), ...removing(only(remove, true))] : []
       const allowed = await inParts(name, grants, options)
-      const [denyFaults, allowFaults] = [denied.faults.values(), allowed.faults.values()]
+      const denyFaults = denied.faults.values()
+      const allowFaults = allowed.faults.values()
       return {
         faults: add.map(({ permission }) =>
           permission === 'DENY' ? denyFaults.next().value : (failure ?? allowFaults.next().value)

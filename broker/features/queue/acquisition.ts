@@ -105,7 +105,8 @@ export class AcquisitionBuilder<Holder> {
 
   /** The result is valid until the next `await`, during which acknowledgements may change the states. */
   #finder(): Finder {
-    const [find, end] = [this.#source.states.finder(this.#rules), this.#source.deliverableEnd()]
+    const find = this.#source.states.finder(this.#rules)
+    const end = this.#source.deliverableEnd()
     return (from) => {
       const next = find(from)
       return next !== undefined && next.first < end ? next : undefined
@@ -147,7 +148,8 @@ export class AcquisitionBuilder<Holder> {
   #addBatch(batch: Batch, find: Finder): void {
     const { atLeastOneBatch, isStrict, maxBytes, maxRecords } = this.#limits
     const header = headerBytesOf(batch)
-    const [end, countBefore] = [lastOffset(header), this.count]
+    const end = lastOffset(header)
+    const countBefore = this.count
     // A record from a dead letter can be within the next batch, and consumers expect ascending offsets.
     this.hasMore = this.parts.length > 0 && baseOffset(header) <= lastOffset(this.parts.at(-1)!)
     if (this.hasMore) return

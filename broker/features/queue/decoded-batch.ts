@@ -48,7 +48,8 @@ export class DecodedBatch implements OffsetRange {
 
   /** Takes ownership of `batch`. Resolves with undefined if it is corrupt. */
   static async decode(deps: DecodeDependencies, batch: Uint8Array): Promise<DecodedBatch | undefined> {
-    const [cursor, count] = [await openRecords(deps, batch), recordCount(batch)]
+    const cursor = await openRecords(deps, batch)
+    const count = recordCount(batch)
     if (cursor === undefined || count > cursor.end) return undefined
     const decoded = new DecodedBatch(batch, cursor.bytes)
     for (let from = 0; from < count && cursor.fault === undefined; from += RECORDS_PER_TICK) {
@@ -79,11 +80,13 @@ export class DecodedBatch implements OffsetRange {
     const parts = [this.header]
     let count = 0
     for (const { first, last } of ranges) {
-      const [from, end] = [this.#indexOf(first), this.#indexOf(last + 1)]
+      const from = this.#indexOf(first)
+      const end = this.#indexOf(last + 1)
       parts.push(this.#records.subarray(this.#positions[from], this.#positions[end]))
       count += end - from
     }
-    const [batch, header] = [Buffer.concat(parts), headerOf(this.header, 0)]
+    const batch = Buffer.concat(parts)
+    const header = headerOf(this.header, 0)
     const attributes = header.attributes & ~CODEC_MASK
     writeBatchHeader(batch, 0, { ...header, attributes, batchBytes: batch.length, recordCount: count })
     return batch

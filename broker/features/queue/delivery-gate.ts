@@ -72,7 +72,8 @@ export class DeliveryGate<Holder> {
   }
 
   async #acquireIfAllowed(holder: Holder, limits: AcquireLimits): Promise<Result<Acquisition>> {
-    const [{ clock, random }, share] = [this.#deps, this.#share]
+    const { clock, random } = this.#deps
+    const share = this.#share
     // An empty acquisition shows whether there are records, and makes the holder wait for a notification.
     const probe = await share.acquire(holder, { ...limits, maxRecords: 0, isStrict: true })
     if (!probe.ok || !probe.value.hasMore) return probe

@@ -425,7 +425,8 @@ export class RecordStates<Holder> {
 
   /** Returns the index of the first run that ends at or after `offset`. */
   #indexOf(offset: number): number {
-    let [low, high] = [0, this.#runs.length]
+    let low = 0
+    let high = this.#runs.length
     while (low < high) {
       const middle = (low + high) >>> 1
       if (this.#runs[middle]!.last < offset) low = middle + 1

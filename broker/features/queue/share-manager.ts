@@ -135,7 +135,8 @@ export class ShareManager implements Shares, JobViews {
       if (this.#deps.image().offset < (options.settingsOffset ?? -1)) return errFrom(SETTINGS_PENDING)
       const found = isOpen ? this.#load(principal, groupId, id, protocol) : errFrom(CONSUMER_CLOSED)
       if (!found.ok) return found
-      const [key, share] = [keyOf(id), found.value]
+      const key = keyOf(id)
+      const share = found.value
       attached.set(key, share)
       share.attach(holder)
       if (!verified.has(key)) share.verify()

@@ -464,7 +464,9 @@ export class SharePartition {
   }
 
   acknowledge(holder: Holder, acks: readonly Acknowledgement[]): Promise<Fault | undefined> {
-    const [states, settings, nowMs] = [this.#loaded, this.#settings, this.#deps.clock.monotonicMs()]
+    const states = this.#loaded
+    const settings = this.#settings
+    const nowMs = this.#deps.clock.monotonicMs()
     const renewals = acks.filter(({ type }) => type === 'renew').length
     if (states === undefined) return Promise.resolve(notHeld())
     if (renewals > 0 && !settings.canRenew) {

@@ -151,7 +151,8 @@ export class StateWriter {
     while (this.#isChanged || this.#rounds.size > 0) {
       await this.#deps.nextTick()
       if (this.#closedBy !== undefined) break
-      const [rounds, isChanged] = [[...this.#rounds], this.#isChanged]
+      const rounds = [...this.#rounds]
+      const isChanged = this.#isChanged
       this.#nextRound = undefined
       this.#isChanged = false
       const ok = await this.#write(isChanged, failures)

@@ -42,7 +42,8 @@ export const registryCodec: RecordCodec<RegistryRecord> = { encode, decode: (key
 
 function encode(record: RegistryRecord): { key: Uint8Array; value: Uint8Array | null } {
   assert(record.kind !== 'unreadable', 'an unreadable record is never written')
-  const [key, value] = [new ByteWriter(64), new ByteWriter(64)]
+  const key = new ByteWriter(64)
+  const value = new ByteWriter(64)
   key.int8(KEY[record.kind])
   if ('subject' in record) key.string(record.subject)
   if ('version' in record) key.int32(record.version)

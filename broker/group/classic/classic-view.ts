@@ -58,7 +58,8 @@ export function subscribedTopics(group: ClassicGroupView): StringSet | undefined
 /** Compares only the topics, because other subscription fields, such as owned partitions, change on every restart. */
 export function hasSameTopics(group: ClassicGroupView, one: ClassicMember, other: ClassicMember): boolean {
   if (group.protocolType !== CONSUMER) return true
-  const [topics, otherTopics] = [new StringSet(topicsOf(group, one)), new StringSet(topicsOf(group, other))]
+  const topics = new StringSet(topicsOf(group, one))
+  const otherTopics = new StringSet(topicsOf(group, other))
   return topics.size === otherTopics.size && [...topics].every((topic) => otherTopics.has(topic))
 }
 

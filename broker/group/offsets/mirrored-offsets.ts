@@ -95,7 +95,8 @@ export class MirroredOffsets {
   mayExpire({ committed }: StoredOffset, retentionMs: number): boolean {
     const topic = this.#topicOf(committed)
     if (!isMirrored(topic)) return committed.isCopied !== true
-    const [completed, seen] = [this.#completed.get(topic!.mirror!.name), this.#seen.get(committed)]
+    const completed = this.#completed.get(topic!.mirror!.name)
+    const seen = this.#seen.get(committed)
     if (topic!.mirror!.state !== 'copying' || completed === undefined) return false
     if (seen !== undefined && !isBefore(seen.round, completed.round)) return false
     if (completed.atMs - (seen?.atMs ?? this.#loadedMs) >= retentionMs) return true

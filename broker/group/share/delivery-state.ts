@@ -221,7 +221,9 @@ function writeTotals(to: ByteWriter, pages: readonly PageTotals[]): void {
 function readTotals(from: ByteReader): readonly PageTotals[] {
   const pages: PageTotals[] = []
   for (let left = from.uvarint(); left > 0 && from.fault === undefined; left--) {
-    const [kind, unfinished, firstOffset] = [from.int8(), from.varlong(), from.varlong()]
+    const kind = from.int8()
+    const unfinished = from.varlong()
+    const firstOffset = from.varlong()
     const counts = Array.from({ length: from.count(from.uvarint(), 1) }, () => from.varlong())
     const isValid = unfinished === 0 ? firstOffset === -1 : unfinished > 0 && firstOffset >= 0
     if (!isValid || pages.some((other) => other.kind === kind)) from.fail(`invalid totals of page kind ${kind}`)
@@ -235,13 +237,16 @@ export function decodeDeliveryState(bytes: Uint8Array): Result<DeliveryState> {
   const from = new ByteReader(bytes)
   const version = from.int8()
   if (version !== 0 && version !== 1) from.fail(`unknown format version ${version}`)
-  const [endOffset, leaderEpoch, deadLetters] = [from.varlong(), from.varint(), from.varlong()]
+  const endOffset = from.varlong()
+  const leaderEpoch = from.varint()
+  const deadLetters = from.varlong()
   const unfinished: UnfinishedRange[] = []
   let previousEnd = 0
   for (let left = from.count(from.uvarint(), RANGE_BYTES_MIN); left > 0 && from.fault === undefined; left--) {
     const first = previousEnd + from.varlong()
     const last = first + from.varlong()
-    const [deliveryCount, isDead] = [from.uvarint(), from.int8() === 1]
+    const deliveryCount = from.uvarint()
+    const isDead = from.int8() === 1
     const [reason, notBeforeMs] = isDead ? [from.string(), 0] : ['', from.varlong()]
     if (first < previousEnd || last < first || last >= endOffset) from.fail(`invalid range ${first} to ${last}`)
     unfinished.push({ first, last, deliveryCount, notBeforeMs, isDead, reason })

@@ -324,7 +324,8 @@ export class ShareGroups {
       const partitions = topic?.partitions ?? []
       const firstAdded =
         partitions.length - (states.has(topicId) ? states.missing(topicId, partitions.length).length : 0)
-      const [isUnclaimed, isCopy] = [states.isUnclaimed(topicId), this.#isCopy(found.value, topicId)]
+      const isUnclaimed = states.isUnclaimed(topicId)
+      const isCopy = this.#isCopy(found.value, topicId)
       return partitions.map((_partition, partition) => ({
         topic: topic!.name,
         topicId,
@@ -394,7 +395,8 @@ export class ShareGroups {
       const hasMoved = states.hasMoved(topicId) || subscribedTopics.includes(topic)
       if (hasMoved) movedTopicIds.push(topicId)
       for (const { offset, partition } of hasMoved ? [] : offsets) {
-        const [stored, position] = [states.get(topicId, partition), states.positionOf(topicId, partition) ?? -1]
+        const stored = states.get(topicId, partition)
+        const position = states.positionOf(topicId, partition) ?? -1
         const isKept = position === offset || (keepsStates === true && position >= 0 && offset >= 0)
         if (stored === undefined || !isKept) positions.push({ topic, partition, offset })
         else if (stored.isUnclaimed !== isUnclaimed)

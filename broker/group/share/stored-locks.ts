@@ -25,7 +25,8 @@ const ID_CHARACTERS_MAX = 32 * 1024
 /** Each range has the number of its member, or 0 if it has no lock. A member's first use is followed by its ids. */
 export function writeLocks(to: ByteWriter, ranges: readonly { readonly lock?: StoredLock | undefined }[]): void {
   const members = new Map<string, number>()
-  let [characters, previousId] = [0, 0]
+  let characters = 0
+  let previousId = 0
   for (const { lock } of ranges) {
     to.uvarint(lock === undefined ? 0 : (members.get(lock.owner) ?? members.size + 1))
     if (lock === undefined) continue
@@ -56,7 +57,9 @@ export function readLocks(from: ByteReader, ranges: readonly { lock?: StoredLock
     if (from.fault !== undefined) return
     const { clientId, memberId, owner } = members[number - 1]!
     id += from.varlong()
-    const [durationMs, stream, assignment] = [from.varlong(), from.varlong(), from.varlong()]
+    const durationMs = from.varlong()
+    const stream = from.varlong()
+    const assignment = from.varlong()
     range.lock = { id, durationMs, stream, assignment, owner, memberId, clientId }
   }
 }

@@ -59,7 +59,8 @@ export class Subscription<Member> {
   /** Looks up the topics. Returns true if their partitions have changed since the last call. */
   resolve(image: MetadataImage): boolean {
     if (this.#resolvedIn === image.topics) return false
-    const [before, isFirst] = [this.#topics, this.#resolvedIn === undefined]
+    const before = this.#topics
+    const isFirst = this.#resolvedIn === undefined
     this.#resolvedIn = image.topics
     const topics: SubscribedTopic[] = []
     let first = 0

@@ -159,7 +159,8 @@ async function distinctLookups(
   mapPaced: MapPaced
 ): Promise<TopicLookup[]> {
   const lookups = await mapPaced(topics, (one) => toLookup(one, version))
-  const [names, ids] = [new Set<string>(), new Set<string>()]
+  const names = new Set<string>()
+  const ids = new Set<string>()
   const distinct: TopicLookup[] = []
   let next = 0
   await mapPaced(

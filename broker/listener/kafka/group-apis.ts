@@ -168,7 +168,8 @@ export const OPERATIONS_OMITTED = -(2 ** 31)
 function adminHandlers({ access, groups }: GroupDependencies): readonly ApiHandler[] {
   return [
     pacedHandler(listGroups, async ({ statesFilter, typesFilter }, { client }, mapPaced) => {
-      const [hasState, hasType] = [await matcherOf(statesFilter, mapPaced), await matcherOf(typesFilter, mapPaced)]
+      const hasState = await matcherOf(statesFilter, mapPaced)
+      const hasType = await matcherOf(typesFilter, mapPaced)
       const found = groups.list(client.principal)
       if (!found.ok) return { errorCode: found.fault.code, groups: [] }
       const shares = groups.listShareGroups(client.principal)

@@ -41,7 +41,8 @@ export async function repeatedNames<T>(
   nameOf: (item: T) => string,
   mapPaced: MapPaced
 ): Promise<StringSet> {
-  const [seen, repeated] = [new StringSet(), new StringSet()]
+  const seen = new StringSet()
+  const repeated = new StringSet()
   await mapPaced(items, (item) => {
     const name = nameOf(item)
     if (seen.has(name)) repeated.add(name)

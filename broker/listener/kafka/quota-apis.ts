@@ -54,7 +54,8 @@ export function quotaHandlers({ calls, random }: AdminDependencies): readonly Ap
           .sort()
           .join()
       )
-      const [repeated, unseen] = [repeatedIn(keys), new Set(keys)]
+      const repeated = repeatedIn(keys)
+      const unseen = new Set(keys)
       const firsts = entries.flatMap((entry, index) =>
         unseen.delete(keys[index]!) ? { ...entry, isRepeated: repeated.has(keys[index]!) } : []
       )

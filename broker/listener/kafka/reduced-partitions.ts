@@ -45,7 +45,8 @@ export async function reducePartitions<T extends { readonly topic: string; reado
 ): Promise<ReducedPartitions<T>> {
   if (all.length <= UNREDUCED_MAX) return { partitions: all, indexOf: (index) => index }
   const partitions: T[] = []
-  const [byTopic, byError] = [new Map<string, Map<number, number>>(), new Map<string, number>()]
+  const byTopic = new Map<string, Map<number, number>>()
+  const byError = new Map<string, number>()
   const errors = new Map<number, number>()
   const indexes = await mapPaced(all, (entry) => {
     const error = errorOf(entry)

@@ -97,7 +97,8 @@ export function transactionAdminHandlers(deps: TransactionAdminDependencies): re
     })),
     pacedHandler(listTransactions, async (request, { client }, mapPaced) => {
       const { durationFilter, producerIdFilters, stateFilters } = request
-      const [states, producerIds] = [new Set<string>(), new Set<number>()]
+      const states = new Set<string>()
+      const producerIds = new Set<number>()
       const unknownStateFilters: string[] = []
       await mapPaced(stateFilters, (one) => (KAFKA_STATES.has(one) ? states.add(one) : unknownStateFilters.push(one)))
       await mapPaced(producerIdFilters, (id) => producerIds.add(id))

@@ -208,7 +208,8 @@ export class Checkpoints {
 function isUnchanged(before: ReplicaRecord | undefined, record: ReplicaRecord): boolean {
   if (before?.damage !== record.damage || before?.firstLocalEpoch !== record.firstLocalEpoch) return false
   if (before?.isBeingRemoved !== record.isBeingRemoved) return false
-  const [old, { tier }] = [before?.tier, record]
+  const old = before?.tier
+  const { tier } = record
   if (old?.head !== tier?.head || old?.localStartOffset !== tier?.localStartOffset) return false
   if (before === undefined)
     return record.clearOffset < 0 && OFFSET_FILES.every(([key]) => record[key] === EMPTY_RECORD[key])

@@ -54,7 +54,8 @@ export class Ownership {
   findLostFile(): Promise<string | undefined> {
     return this.#queue.run(async () => {
       const { disk } = this.#deps
-      const [lock, identity] = [this.#pathOf(LOCK_FILE), this.#pathOf(IDENTITY_FILE)]
+      const lock = this.#pathOf(LOCK_FILE)
+      const identity = this.#pathOf(IDENTITY_FILE)
       if (this.#lock === undefined) return lock
       const lockId = await disk.identityOf(lock)
       const hasIdentity = await disk.exists(identity)

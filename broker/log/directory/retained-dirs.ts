@@ -34,7 +34,8 @@ export function isInPlace({ checkpoints, dirs }: RetainedDirsDependencies, repli
  */
 async function setAsideRevived(deps: RetainedDirsDependencies, replica: ReplicaId): Promise<void> {
   const { checkpoints, dirs } = deps
-  const [name, retained] = [partitionDirName(replica.topic, replica.partition), retainedDirName(replica)]
+  const name = partitionDirName(replica.topic, replica.partition)
+  const retained = retainedDirName(replica)
   const moved = checkpoints.get(retained)
   if (moved?.topicId !== replica.topicId || !(await isInPlace(deps, replica))) return
   if ((await dirs.exists(retained)) || (checkpoints.get(name) === undefined && moved.recoveryPoint > 0)) {
@@ -45,7 +46,8 @@ async function setAsideRevived(deps: RetainedDirsDependencies, replica: ReplicaI
 /** Frees the name of the partition. Does nothing if the log has already moved, or never existed. */
 export async function moveAway(deps: RetainedDirsDependencies, replica: ReplicaId): Promise<void> {
   const { checkpoints, dirs } = deps
-  const [name, retained] = [partitionDirName(replica.topic, replica.partition), retainedDirName(replica)]
+  const name = partitionDirName(replica.topic, replica.partition)
+  const retained = retainedDirName(replica)
   await setAsideRevived(deps, replica)
   if (await isInPlace(deps, replica)) {
     await deps.restoreJournal(name)
@@ -75,7 +77,8 @@ function selfContainedRecord(deps: RetainedDirsDependencies, name: string, topic
 /** Reverses `moveAway`. The log must then be recovered as after a crash. */
 export async function moveBack(deps: RetainedDirsDependencies, replica: ReplicaId): Promise<void> {
   const { checkpoints, dirs } = deps
-  const [name, retained] = [partitionDirName(replica.topic, replica.partition), retainedDirName(replica)]
+  const name = partitionDirName(replica.topic, replica.partition)
+  const retained = retainedDirName(replica)
   await setAsideRevived(deps, replica)
   if (await isInPlace(deps, replica)) await dirs.setAside(retained, { reason: 'the partition has two directories' })
   else {

@@ -95,7 +95,8 @@ export class AbortedTransactions {
 
   /** Returns the CRC-32C of the entries whose markers are in [start, end). */
   checksum(start: number, end: number): number {
-    const [from, to] = [this.#firstAt(start), this.#firstAt(end)]
+    const from = this.#firstAt(start)
+    const to = this.#firstAt(end)
     if (from >= to) return 0
     const key = `${this.#generation} ${from} ${to}`
     if (this.#lastChecksum?.key !== key) {
@@ -221,7 +222,8 @@ export class AbortedTransactions {
    * both of which are harmless.
    */
   async compacted(location: LogLocation, base: number, end: number, markers: ReadonlySet<number>): Promise<void> {
-    const [from, to] = [this.#firstAt(base), this.#firstAt(end)]
+    const from = this.#firstAt(base)
+    const to = this.#firstAt(end)
     if (from === to) return
     this.#remove(from, to, ({ lastOffset }) => markers.has(lastOffset))
     const hasEntries = this.#firstAt(end) > from

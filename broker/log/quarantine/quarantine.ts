@@ -209,7 +209,8 @@ export class Quarantine {
     if (agreedMs === undefined) return
     const isWrong = Math.abs(agreedMs - entry.createdMs) > DATE_TOLERANCE_MS
     const dated = isWrong ? await this.#reserveName(entry.source, entry.kind) : name
-    const [from, path] = [`${this.#dir}/${name}`, `${this.#dir}/${dated}`]
+    const from = `${this.#dir}/${name}`
+    const path = `${this.#dir}/${dated}`
     try {
       if (isWrong) {
         await disk.rename(from, path)
@@ -252,7 +253,8 @@ export class Quarantine {
     const parsed = parseEntryName(name)
     if (parsed === undefined) return undefined
     const path = `${this.#dir}/${name}`
-    let [bytes, isUndated] = [0, false]
+    let bytes = 0
+    let isUndated = false
     try {
       const files = await disk.list(path)
       isUndated = files.includes(UNDATED_FILE)

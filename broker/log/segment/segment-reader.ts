@@ -132,7 +132,8 @@ export class SegmentReader {
         position,
         at < 0 ? 'the header is incomplete' : this.#headerFault(window.bytes, at, { offset, position })
       )
-      const [bytes, last] = [batchBytes(window.bytes, at), lastOffset(window.bytes, at)]
+      const bytes = batchBytes(window.bytes, at)
+      const last = lastOffset(window.bytes, at)
       const isBeyond = position + bytes > limit.position || last >= limit.offset
       if (usesEntry && position === entry.position && (isBeyond || last !== entry.offset))
         this.#check(position, 'the batch does not match its index entry')

@@ -79,7 +79,8 @@ export class LogTier {
 
   /** Called when the log has been emptied and continues `state`. */
   restarted({ epochs, head }: TierState): void {
-    const [core, known] = [this.#core, this.head]
+    const core = this.#core
+    const known = this.head
     core.epochs.prepend(epochs)
     core.epochs.truncateFromStart(core.logStartOffset)
     core.epochFile.changed()

@@ -46,7 +46,8 @@ export class ReadMemory {
 
   /** Releases all memory and queues for the denied read. Calls `onGranted`, possibly at once, when it may be retried. */
   queue(onGranted: () => void): void {
-    const [{ responses }, bytes] = [this.#client, this.#deniedBytes]
+    const { responses } = this.#client
+    const bytes = this.#deniedBytes
     this.release()
     this.#turn = responses.pool.reserve(responses, bytes, onGranted)
     if (this.#turn.isHeld) onGranted()

@@ -56,7 +56,8 @@ export async function previewRetention(
       return { holds, retentionBytes, retentionMs, discardsTier, holdsJobs: topic['queue.hold.enable'] }
     }
   }
-  const [current, next] = [retentionIn(image), retentionIn(withChange(image, resource, request))]
+  const current = retentionIn(image)
+  const next = retentionIn(withChange(image, resource, request))
   const releasesJobs = (partition: Partition) => current(partition).holdsJobs && !next(partition).holdsJobs
   const discardsRecords = (partition: Partition) =>
     partition.log.logStartOffset < partition.log.localLogStartOffset &&

@@ -131,7 +131,8 @@ export function promote(
         'resume or delete it, or promote it as it is with --force'
       )
     }
-    const [promotedEnd, promotedEnds] = [ends[index] ?? -1, partitionEnds[index]?.offsets ?? []]
+    const promotedEnd = ends[index] ?? -1
+    const promotedEnds = partitionEnds[index]?.offsets ?? []
     const hasEnds = promotedEnds.length === topic.partitions.length && promotedEnds.every((end) => end >= 0)
     const promotedEpochs = topic.partitions.map(({ leaderEpoch }) => leaderEpoch + 1)
     records.push(

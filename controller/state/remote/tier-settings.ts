@@ -15,7 +15,8 @@ export function checkTierSettings(
   { isForMirror, topicId = '' }: { readonly topicId?: string; readonly isForMirror?: true | undefined } = {}
 ): Fault | undefined {
   const before = image.configs.topics.get(topicId) ?? NO_CONFIGS
-  const [wasEnabled, isEnabled] = [isTieringEnabled(before), isTieringEnabled(after)]
+  const wasEnabled = isTieringEnabled(before)
+  const isEnabled = isTieringEnabled(after)
   const isTiered = isEnabled || hasRemoteRecords(image, topicId)
   if (!wasEnabled && !isTiered) return undefined
   const config = topicConfig(topicLayers(isInternalTopic(image, name), after, clusterLayers(image)))
@@ -54,7 +55,8 @@ function checkAvailable(image: MetadataImage, name: string): Fault | undefined {
 }
 
 function checkLocalLimit(config: TopicConfig, key: 'retention.ms' | 'retention.bytes'): Fault | undefined {
-  const [local, total] = [config[`local.${key}`], config[key]]
+  const local = config[`local.${key}`]
+  const total = config[key]
   if (total < 0 || (local !== -1 && local <= total)) return undefined
   return fault(
     'INVALID_CONFIG',

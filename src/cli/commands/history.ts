@@ -43,7 +43,8 @@ export function addHistory(program: Command, cli: CommandLine): void {
 
 async function history(run: CommandRun, options: HistoryOptions): Promise<void> {
   const nowMs = Date.now()
-  const [sinceMs, untilMs] = [options.since?.(nowMs), options.until?.(nowMs)]
+  const sinceMs = options.since?.(nowMs)
+  const untilMs = options.until?.(nowMs)
   if (sinceMs !== undefined && untilMs !== undefined && sinceMs > untilMs) {
     throw new UsageError(`--since (${timeText(sinceMs)}) is later than --until (${timeText(untilMs)})`)
   }

@@ -162,7 +162,8 @@ async function redrive(
   })
   ;(await display)?.stop()
   const { error, ...counts } = result
-  const [document, text] = [{ group: name, ...counts }, redriveText(name, result)]
+  const document = { group: name, ...counts }
+  const text = redriveText(name, result)
   return error === undefined ? run.print(document, () => text) : failWith(run, error, document, text)
 }
 

@@ -126,7 +126,8 @@ async function init(run: CommandRun, dir: string, options: InitOptions): Promise
  */
 function nodesOf({ brokers, controllers, kafka = [], processes }: InitOptions): SecuredNode[] {
   const hostsOf = (addresses: readonly string[]) => addresses.map((address) => bareHost(parseAddress(address)!.host))
-  const [brokerHosts, kafkaHosts] = [hostsOf(brokers), hostsOf(kafka)]
+  const brokerHosts = hostsOf(brokers)
+  const kafkaHosts = hostsOf(kafka)
   const kafkaHostsOf = (index: number) =>
     kafka.length === brokers.length ? [kafkaHosts[index]!] : kafkaHosts.filter((host) => !brokerHosts.includes(host))
   return [

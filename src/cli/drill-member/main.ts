@@ -61,7 +61,8 @@ async function workInOrder(): Promise<void> {
     { topics: [ORDERED_QUEUE], group: ORDERED_QUEUE, concurrency: CONCURRENCY, onSettled: noop },
     async (job) => {
       const { attempt, offset } = job
-      const [startMs, wallMs] = [machineMs(), Date.now()]
+      const startMs = machineMs()
+      const wallMs = Date.now()
       await sleep(JOB_MS)
       const retries = offset % POSTPONED_EVERY === 0 && attempt === 1
       const defers = offset % POSTPONED_EVERY === 1 && wallMs < job.timestamp + POSTPONED_MS

@@ -184,7 +184,8 @@ function readOAuth(file: PropertiesFile, jaas: ReadonlyMap<string, string>): Mir
     file.get(`sasl.oauthbearer.client.${part}`) ??
     jaas.get(option) ??
     jaas.get(`oauth.client.${part}`)
-  const [username, password] = [client('id', 'clientId'), client('secret', 'clientSecret')]
+  const username = client('id', 'clientId')
+  const password = client('secret', 'clientSecret')
   const scope = file.get('sasl.oauthbearer.scope') ?? jaas.get('scope') ?? jaas.get('oauth.scope')
   if (tokenEndpoint && username && password) {
     return { mechanism, tokenEndpoint, username, password, ...(scope !== undefined && { scope }) }

@@ -286,7 +286,8 @@ function withoutJoinedHeader(row: CsvRow, { line, names }: Header, quote: string
  */
 function headerBelow(first: CsvRow, following: readonly CsvRow[]): CsvRow | undefined {
   const at = following.findIndex((row) => !isEmpty(row))
-  const [names, data] = [following[at], following[at + 1]]
+  const names = following[at]
+  const data = following[at + 1]
   if (names?.fields.length !== first.fields.length || data === undefined || isEmpty(data)) return undefined
   const isData = (field: string) => DATA.test(field.trim())
   if (names.fields.some((name) => name.trim() === '' || isData(name))) return undefined

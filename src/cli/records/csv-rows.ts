@@ -146,7 +146,9 @@ export class CsvRowSplitter {
     const fileStarts = new Set<number>()
     if (!input.includes(UTF8_BOM)) return { block: input, fileStarts }
     const block = Buffer.alloc(input.length)
-    let [length, isQuoting, isRowStart] = [0, false, true]
+    let length = 0
+    let isQuoting = false
+    let isRowStart = true
     for (let at = 0; at < input.length; ) {
       const next = isRowStart ? skipByteOrderMarks(input, at) : at
       if (next > at) {

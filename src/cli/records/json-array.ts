@@ -8,8 +8,14 @@
 import { UsageError } from '../parse.ts'
 import { skipByteOrderMarks, UTF8_BOM } from './text-encoding.ts'
 
-const [QUOTE, BACKSLASH, COMMA, OPEN, CLOSE, LF] = [0x22, 0x5c, 0x2c, 0x5b, 0x5d, 0x0a]
-const [OPEN_MAP, CLOSE_MAP] = [0x7b, 0x7d]
+const QUOTE = 0x22
+const BACKSLASH = 0x5c
+const COMMA = 0x2c
+const OPEN = 0x5b
+const CLOSE = 0x5d
+const LF = 0x0a
+const OPEN_MAP = 0x7b
+const CLOSE_MAP = 0x7d
 const ELEMENT_BYTES_MAX = 64 * 1024 * 1024
 
 export function isSpace(byte: number): boolean {
@@ -19,7 +25,9 @@ export function isSpace(byte: number): boolean {
 /** Splits a line such as `{…}{…}`, which results from concatenating a file that has no final line break. */
 export function splitObjects(line: Uint8Array): readonly Uint8Array[] {
   const objects: Uint8Array[] = []
-  let [start, depth, inString] = [0, 0, false]
+  let start = 0
+  let depth = 0
+  let inString = false
   for (let at = 0; at < line.length; at++) {
     const byte = line[at]
     if (byte === BACKSLASH) at++

@@ -217,7 +217,8 @@ const UNITS: readonly (readonly [name: string, perMs: number])[] = [
   ['microseconds', 1e3],
   ['nanoseconds', 1e6]
 ]
-const [YEAR_2001_MS, YEAR_2286_MS] = [1e12, 1e13]
+const YEAR_2001_MS = 1e12
+const YEAR_2286_MS = 1e13
 
 /**
  * Rejects a timestamp that appears to be in the wrong unit. A value in seconds, for example, would be interpreted as a

@@ -30,7 +30,9 @@ export function parseRecordRow(text: string, encoded: EncodedParts, onMissingVal
   const decodedAs: Partial<Record<RecordPart, DecodedAs>> = {}
   const record = parseRecordLine(text, onMissingValue, (json, name) => {
     if (!encoded[name]) return readRawPart(json, name)
-    const [part, schema, error] = [json[name], json[`${name}Schema`], json[`${name}Error`]]
+    const part = json[name]
+    const schema = json[`${name}Schema`]
+    const error = json[`${name}Error`]
     if (isObject(error)) throw new UsageError(`the ${name} could not be decoded: ${JSON.stringify(error['message'])}`)
     if (part === undefined) return null
     if (schema !== undefined) {

@@ -27,7 +27,9 @@ export async function openEncoder(
 ): Promise<RecordEncoder> {
   const registry = await openRegistry(run, options)
   const load = async (name: 'schema' | 'keySchema') => {
-    const [subject, version, messageName] = [options[name], options[`${name}Version`], options[`${name}Message`]]
+    const subject = options[name]
+    const version = options[`${name}Version`]
+    const messageName = options[`${name}Message`]
     if (subject === undefined) return undefined
     const serializer = await createSerializer(registry, {
       subject,

@@ -55,7 +55,8 @@ export class CertificateAuthority {
 
   /** Creates a CA in `dir` if neither ca.pem nor ca.key exists. */
   static async createIfAbsent(dir: string): Promise<void> {
-    const [file, keyFile] = [resolve(dir, CA_FILE), resolve(dir, CA_KEY_FILE)]
+    const file = resolve(dir, CA_FILE)
+    const keyFile = resolve(dir, CA_KEY_FILE)
     if (existsSync(file) || existsSync(keyFile)) return
     const { certificate, key } = await generateCa()
     writeOutputFile(keyFile, pemOf(key), { isSecret: true, createsDirectory: true, ifExists: 'fail' })
@@ -64,7 +65,8 @@ export class CertificateAuthority {
 
   /** Loads the CA in `dir`. Rejects with WeirError INVALID_CONFIG if its certificate or key is missing or invalid. */
   static async open(dir: string): Promise<CertificateAuthority> {
-    const [file, keyFile] = [resolve(dir, CA_FILE), resolve(dir, CA_KEY_FILE)]
+    const file = resolve(dir, CA_FILE)
+    const keyFile = resolve(dir, CA_KEY_FILE)
     const missing = [file, keyFile].filter((path) => !existsSync(path))
     if (missing.length > 0) {
       throw weirError(
@@ -74,7 +76,8 @@ export class CertificateAuthority {
       )
     }
     try {
-      const [pem, privateKey] = [readFileSync(file, 'utf8'), createPrivateKey(readFileSync(keyFile))]
+      const pem = readFileSync(file, 'utf8')
+      const privateKey = createPrivateKey(readFileSync(keyFile))
       if (!new NodeCertificate(pem).checkPrivateKey(privateKey)) {
         throw new Error('the private key does not match the certificate')
       }

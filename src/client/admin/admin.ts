@@ -219,7 +219,8 @@ function configAdmin(cluster: ClusterClient) {
 
     async previewRetention(resource, change): ReturnType<Admin['previewRetention']> {
       // JavaScript callers may omit the name of the cluster.
-      const [scope, name] = [resource.scope, (resource as Partial<ConfigResource>).name ?? '']
+      const scope = resource.scope
+      const name = (resource as Partial<ConfigResource>).name ?? ''
       if (scope === 'group') return previewGroupChange(cluster, configAdmin(cluster), name, change)
       if (scope === 'topic' && name === '') throw weirError('INVALID_TOPIC_EXCEPTION', 'the topic name is empty')
       const thisBroker = scope !== 'topic' && name !== ''

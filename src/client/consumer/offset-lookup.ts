@@ -54,7 +54,8 @@ export async function resolvePositions(
     deadlineMs
   )
   return requests.map(({ position }, index) => {
-    const [anchor, goal] = [first[index]!, second[index]!]
+    const anchor = first[index]!
+    const goal = second[index]!
     if (typeof position === 'number') return { offset: position, timestamp: -1 }
     if (typeof position === 'string') return anchor
     if ('fromEnd' in position) {

@@ -219,7 +219,8 @@ export class SetupObserver {
         return this.#askController(address)
       throw error
     }
-    const [sentMs, startMs] = [client.ports.clock.wallMs(), client.nowMs]
+    const sentMs = client.ports.clock.wallMs()
+    const startMs = client.nowMs
     const { brokers, clusterId, connection } = await ask()
     const roundTripMs = client.nowMs - startMs
     if (!connection) return { kind: 'broker', id: undefined, clusterId, brokers }
@@ -261,7 +262,8 @@ export class SetupObserver {
   }
 
   async #readTopics(): Promise<SetupObservation['topics']> {
-    const [client, check] = [this.#client, 'the settings of some topics']
+    const client = this.#client
+    const check = 'the settings of some topics'
     const listed = (await this.#checks.run(check, () => this.#admin.listTopics())) ?? []
     const topics = listed.filter(({ internal }) => !internal)
     if (topics.length > TOPICS_MAX)

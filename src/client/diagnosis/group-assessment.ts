@@ -277,7 +277,8 @@ function stalled(
 }
 
 function moving({ first, firstCommit, lastCommit }: Progress, lag: GroupLag, member: string): Finding[] {
-  const [from, to] = [firstCommit === lastCommit ? first : firstCommit!, lastCommit!]
+  const from = firstCommit === lastCommit ? first : firstCommit!
+  const to = lastCommit!
   const perSecond = (records: number) => (records * 1000) / Math.max(to.atMs - from.atMs, 1)
   const read = perSecond(to.offset - (from.offset < 0 ? lag.logStartOffset : from.offset))
   const written = perSecond(to.highWatermark - from.highWatermark)

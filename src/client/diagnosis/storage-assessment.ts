@@ -113,7 +113,8 @@ function tiered(log: Log, { endOffset, localStartOffset, sizeBytes }: ReplicaTie
 
 function retention(log: Log): Finding {
   const { name, nowMs, oldest, replica, storage } = log
-  const [retentionMs, retentionBytes] = [log.setting('retention.ms'), log.setting('retention.bytes')]
+  const retentionMs = log.setting('retention.ms')
+  const retentionBytes = log.setting('retention.bytes')
   if (storage.deletableSegments > 0) {
     const intervalMs = log.setting('log.retention.check.interval.ms')
     return findingOf(
@@ -172,7 +173,8 @@ function wholeSegments(log: Log, segment: string, isExpired: (timestamp: number)
 
 function notReached(log: Log, segment: string): Finding {
   const { nowMs, oldest, storage } = log
-  const [retentionMs, retentionBytes] = [log.setting('retention.ms'), log.setting('retention.bytes')]
+  const retentionMs = log.setting('retention.ms')
+  const retentionBytes = log.setting('retention.bytes')
   const limits = []
   if (retentionMs >= 0) {
     const left = oldest.newestTimestamp < 0 ? retentionMs : oldest.newestTimestamp + retentionMs - nowMs
@@ -188,7 +190,8 @@ function notReached(log: Log, segment: string): Finding {
 }
 
 function rollText(log: Log): string {
-  const [bytes, ms] = [bytesText(log.setting('segment.bytes')), durationText(log.setting('segment.ms'))]
+  const bytes = bytesText(log.setting('segment.bytes'))
+  const ms = durationText(log.setting('segment.ms'))
   return `A new segment starts at ${bytes} (segment.bytes), or with the first write after ${ms} (segment.ms).`
 }
 

@@ -39,7 +39,8 @@ export interface BuiltinRegistry extends SchemaRegistry {
   findIdByGuid(guid: string): Promise<number | undefined>
 }
 
-const [SCHEMA_NOT_FOUND, STORE_ERROR] = [40403, 50001]
+const SCHEMA_NOT_FOUND = 40403
+const STORE_ERROR = 50001
 const ALL_VERSIONS = { prefix: '', deleted: false, deletedOnly: false, latestOnly: false, withSchemas: false }
 
 /** With `random`, each deletion gets a request id, so that the registry applies it once however often it is retried. */

@@ -4,8 +4,10 @@ import { bufferOf } from '../../lib/base/bytes.ts'
 import type { RecordWalker } from '../../lib/records/record.ts'
 import type { EncodedRecord, RecordPart } from './decoder-types.ts'
 
-const [MAGIC_ID, MAGIC_GUID] = [0, 1]
-const [ID_PREFIX_BYTES, GUID_PREFIX_BYTES] = [5, 17]
+const MAGIC_ID = 0
+const MAGIC_GUID = 1
+const ID_PREFIX_BYTES = 5
+const GUID_PREFIX_BYTES = 17
 export const HEADERS = { key: '__key_schema_id', value: '__value_schema_id' }
 const HEADER_SUFFIX = '_schema_id'
 
@@ -33,7 +35,8 @@ export function mayNameSchema(walker: RecordWalker, content: Uint8Array): boolea
   const { bytes } = walker
   const hasPrefix = (start: number, end: number) =>
     end - start >= ID_PREFIX_BYTES && start >= 0 && bytes[start] === MAGIC_ID
-  let [isFound, hasHeaders] = [false, false]
+  let isFound = false
+  let hasHeaders = false
   while (!isFound && walker.next()) {
     isFound = hasPrefix(walker.keyStart, walker.keyEnd) || hasPrefix(walker.valueStart, walker.valueEnd)
     hasHeaders ||= walker.headerCount > 0

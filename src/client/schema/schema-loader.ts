@@ -24,7 +24,8 @@ const CACHED_CHARACTERS_MAX = 2 * 1024 * 1024
 const CACHED_SCHEMAS_MIN = 2
 const SOURCE_CHARACTERS_MAX = 8 * 1024 * 1024
 const TIMEOUT_MS_DEFAULT = 120_000
-const [SCHEMA_NOT_FOUND, INVALID_SCHEMA] = [40403, 42201]
+const SCHEMA_NOT_FOUND = 40403
+const INVALID_SCHEMA = 42201
 
 export interface LoadedSchema {
   readonly type: SchemaType
@@ -159,7 +160,9 @@ export class SchemaLoader {
   async #resolveReferences(root: SchemaDefinition, within: WithinDeadline, choice: 'first' | 'newest') {
     const references = new Map<string, ResolvedReference>()
     const chosen = new Map<string, SchemaReference>()
-    let [characters, count, skipsNewer] = [0, 0, false]
+    let characters = 0
+    let count = 0
+    let skipsNewer = false
     const visit = async (definition: SchemaDefinition): Promise<void> => {
       characters += definition.schema.length
       for (const { name, subject } of definition.references ?? []) characters += name.length + subject.length + 1

@@ -25,7 +25,8 @@ function decimalOf(match: RegExpExecArray | null): Decimal | undefined {
   const [, minus = '', whole, fraction = '', exponent = '0'] = match ?? []
   if (whole === undefined) return undefined
   const digits = whole + fraction
-  let [start, end] = [0, digits.length]
+  let start = 0
+  let end = digits.length
   while (start < end && digits[start] === '0') start++
   while (start < end && digits[end - 1] === '0') end--
   if (start === end) return { sign: 0, digits: '', exponent: 0 }

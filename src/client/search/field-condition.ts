@@ -38,7 +38,9 @@ const PLAIN_NUMBER = /^\s*[-+]?(?:0|[1-9]\d*)(?:\.\d+)?\s*$/
 /** Matches a number in a regional or accounting format, such as `1,250.5`, `5 €`, `(7)` or `7-`. */
 const FORMATTED_NUMBER = /^(?=.*(?:[,'(−%\p{Sc}]|\d\s\d|-$))[-−(\p{Sc} ]{0,3}\d[\d.,'\s]{0,30}[-)%\p{Sc}]?$/u
 const LITERALS = new Set(['true', 'false', 'null'])
-const [MINUS, ZERO, NINE] = [0x2d, 0x30, 0x39]
+const MINUS = 0x2d
+const ZERO = 0x30
+const NINE = 0x39
 
 const ORDERINGS: Readonly<Record<string, (order: number) => boolean>> = {
   '<': (order) => order < 0,

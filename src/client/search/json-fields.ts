@@ -6,12 +6,19 @@
 import { isError } from '../../lib/base/realms.ts'
 import { foldCase } from './text-forms.ts'
 
-const [QUOTE, BACKSLASH, COMMA, COLON] = [0x22, 0x5c, 0x2c, 0x3a]
-const [OPEN_ARRAY, CLOSE_ARRAY, OPEN_OBJECT, CLOSE_OBJECT] = [0x5b, 0x5d, 0x7b, 0x7d]
+const QUOTE = 0x22
+const BACKSLASH = 0x5c
+const COMMA = 0x2c
+const COLON = 0x3a
+const OPEN_ARRAY = 0x5b
+const CLOSE_ARRAY = 0x5d
+const OPEN_OBJECT = 0x7b
+const CLOSE_OBJECT = 0x7d
 /** The longest escape sequence for one byte is `\u0000`. */
 const ESCAPED_BYTES_MAX = 6
 /** These take the place of a position. Both end the search. */
-const [FOUND, MALFORMED] = [-1, -2]
+const FOUND = -1
+const MALFORMED = -2
 
 /** A string to compare with the strings of a document, together with its UTF-8 encoding. */
 export interface JsonText {

@@ -68,7 +68,8 @@ export class SearchSession {
 
   /** Ends the current step. Rejects if the search has been aborted. */
   async pause(): Promise<void> {
-    const [pace, busyMs] = [this.#pace, this.cluster.nowMs - this.#stepStartMs]
+    const pace = this.#pace
+    const busyMs = this.cluster.nowMs - this.#stepStartMs
     const pauseMs = pace === undefined ? 0 : callUserFunction('pace', () => pace(busyMs))
     await this.wait(pauseMs >= 1 ? this.#lifetime.sleep(pauseMs) : yieldToEventLoop(this.cluster.ports.timers))
   }

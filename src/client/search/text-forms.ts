@@ -1,6 +1,7 @@
 // Handles the different ways to store the same text: with JSON escapes, and with composed or decomposed accents.
 
-const [BACKSLASH, LETTER_U] = [0x5c, 0x75]
+const BACKSLASH = 0x5c
+const LETTER_U = 0x75
 /** Matches the characters that JSON can escape without `\u`. */
 const HAS_SHORT_ESCAPE = /["\\/\p{Cc}]/u
 const SHORT_ESCAPES = new Map([...Buffer.from('"\\/bfnrt')].map((byte, at) => [byte, '"\\/\b\f\n\r\t'.charCodeAt(at)]))

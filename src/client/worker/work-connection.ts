@@ -84,7 +84,8 @@ export class WorkConnection {
   send(settlements: readonly Settlement[]): void {
     for (const settlement of settlements) this.#jobs.settle(settlement)
     while (this.#stream !== undefined && !this.#hasEnded) {
-      const [settle, concurrency] = [this.#jobs.takeSettlements(CONCURRENCY_MAX), this.#limit]
+      const settle = this.#jobs.takeSettlements(CONCURRENCY_MAX)
+      const concurrency = this.#limit
       const isChanged = concurrency !== this.#concurrency
       if (settle.length === 0 && !isChanged) return
       this.#concurrency = concurrency

@@ -59,7 +59,8 @@ export class MirrorTrial {
 
   /** `choose` returns a random integer below its argument. */
   async run(choose: (count: number) => number): Promise<MirrorTrialResult> {
-    const [{ source, standby, timers }, name] = [this.#options, this.#name]
+    const { source, standby, timers } = this.#options
+    const name = this.#name
     await this.#create()
     const ledger = new Ledger(PAYLOAD_BYTES)
     const producer = source.weir.producer({ acks: 'all', lingerMs: 1 })
@@ -80,7 +81,9 @@ export class MirrorTrial {
       const { differences } = await standby.weir.admin.verifyMirror(name)
       await sleep(timers, choose(500))
       await kill(source.cluster.brokers)
-      const [acked, consumed, stopping] = [ledger.acked, [...this.#consumed], workload.stop()]
+      const acked = ledger.acked
+      const consumed = [...this.#consumed]
+      const stopping = workload.stop()
       this.#isConsuming = false
       const { copies, resumed, ...outcome } = await this.#failOver()
       await this.#restart(source, source.cluster.brokers)
@@ -110,7 +113,8 @@ export class MirrorTrial {
   }
 
   async #create(): Promise<void> {
-    const [{ source, standby }, name] = [this.#options, this.#name]
+    const { source, standby } = this.#options
+    const name = this.#name
     const durable = { replicationFactor: 3, configs: { 'min.insync.replicas': '2' } }
     await source.weir.admin.createTopic({ name, partitions: PARTITIONS.length, ...durable })
     await source.weir.admin.createTopic({ name: this.#transactionTopic, partitions: 1, ...durable })
@@ -156,7 +160,8 @@ export class MirrorTrial {
     const topic = this.#transactionTopic
     const producer = this.#options.source.weir.producer({ transactionalId: this.#name })
     await producer.transaction((transaction) => transaction.send({ topic, value: 'committed' }))
-    const [sent, released] = [deferred<undefined>(), deferred<undefined>()]
+    const sent = deferred<undefined>()
+    const released = deferred<undefined>()
     const open = producer.transaction(async (transaction) => {
       await transaction.send({ topic, value: 'open' })
       sent.resolve(undefined)
@@ -171,7 +176,8 @@ export class MirrorTrial {
   }
 
   async #failOver() {
-    const [{ clock, standby }, topic] = [this.#options, this.#name]
+    const { clock, standby } = this.#options
+    const topic = this.#name
     const startMs = clock.monotonicMs()
     await standby.weir.admin.promoteMirror(this.#name, { force: true })
     const timesMs: number[] = []
@@ -195,7 +201,8 @@ export class MirrorTrial {
 
   /** The new transaction is visible only if the promotion has aborted the open one. */
   async #readTransactions(): Promise<readonly string[]> {
-    const [{ weir }, topic] = [this.#options.standby, this.#transactionTopic]
+    const { weir } = this.#options.standby
+    const topic = this.#transactionTopic
     const producer = weir.producer({ transactionalId: this.#name })
     await producer.transaction((transaction) => transaction.send({ topic, value: 'new' }))
     await producer.close()

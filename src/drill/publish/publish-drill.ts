@@ -117,7 +117,8 @@ class PublishDrill {
 
   /** The broker stays down until all clients have recovered. Resolves with the time for which publishing stalled. */
   async #killAndRestart(brokerId: number): Promise<number> {
-    const [{ clock, cluster, timers }, { counts, gaps }] = [this.#options, this.#publishers]
+    const { clock, cluster, timers } = this.#options
+    const { counts, gaps } = this.#publishers
     const victim = cluster.brokers.find(({ id }) => id === brokerId)!
     const replica = cluster.brokers.find(({ id }) => id !== brokerId)!
     const before = { retriedCalls: counts.retriedCalls, reopenedStreams: this.#reopenedStreams }

@@ -82,7 +82,8 @@ export class Publishers {
     records: readonly KeyedRecord[],
     token: Uint8Array
   ): Promise<Uint8Array | undefined> {
-    const [{ clock, timers }, { counts }] = [this.#options, this]
+    const { clock, timers } = this.#options
+    const { counts } = this
     const deadlineMs = clock.monotonicMs() + RECOVERY_MAX_MS
     counts.calls++
     let result = await client.publish(this.#topic, records, token)

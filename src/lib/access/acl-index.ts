@@ -24,7 +24,8 @@ export class AclIndex {
       else removed.add(acl)
     }
     for (const acl of removed) {
-      const [lists, key] = [this.#listsOf(acl), keyOf(acl.resourceType, acl.resourceName)]
+      const lists = this.#listsOf(acl)
+      const key = keyOf(acl.resourceType, acl.resourceName)
       // Deleting from `removed` ensures that each list is filtered only once.
       const remaining = lists.get(key)!.filter((other) => !removed.delete(other))
       if (remaining.length === 0) lists.delete(key)

@@ -266,7 +266,8 @@ export function findDecidingAcl(acls: readonly Acl[], principal: Principal, oper
 
 /** Returns one principal for each user and host that `acls` tell apart. A wildcard stands for all that they do not name. */
 function distinctUsers(acls: readonly Acl[]): readonly Principal[] {
-  const [prefix, byPrincipal] = ['User:', groupByKey(acls, ({ principal }) => principal)]
+  const prefix = 'User:'
+  const byPrincipal = groupByKey(acls, ({ principal }) => principal)
   const hostsOf = (principal: string) => (byPrincipal.get(principal) ?? []).map(({ host }) => canonicalHost(host))
   return [prefix + WILDCARD, ...byPrincipal.keys()]
     .filter((principal) => principal.startsWith(prefix))

@@ -173,7 +173,9 @@ type QuotaCandidate = readonly [quota: QuotaEntity, usedBy: QuotaEntity]
  */
 function candidatesFor({ clientId = '', principal: { name: user } }: QuotaClient): readonly QuotaCandidate[] {
   const short = shorten(clientId)
-  const [perPair, perUser, perClientId] = [{ user, clientId: short }, { user }, { clientId: short }]
+  const perPair = { user, clientId: short }
+  const perUser = { user }
+  const perClientId = { clientId: short }
   return [
     [{ user, clientId }, perPair],
     [{ user, clientId: null }, perPair],

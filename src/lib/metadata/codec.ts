@@ -660,7 +660,8 @@ export function encodeRecords(records: Iterable<MetadataRecord>): readonly Uint8
 
 /** Like `joinRecords(encodeRecords(records))`, but retains no object per record. */
 export function encodeJoined(records: Iterable<MetadataRecord>): Uint8Array {
-  const [to, one] = [new ByteWriter(), new ByteWriter()]
+  const to = new ByteWriter()
+  const one = new ByteWriter()
   for (const record of records) {
     one.clear()
     writeRecord(one, record)

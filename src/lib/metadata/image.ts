@@ -266,7 +266,8 @@ export function recordsOf(image: MetadataImage): MetadataRecord[] {
 /** Deleted topics are stored like existing ones, followed by `retainRecord`. The names of the result are not unique. */
 export function withDeletedAsLive(image: MetadataImage): MetadataImage {
   if (image.deletedTopics.size === 0) return image
-  const [topics, topicConfigs] = [new Map(image.topics), new Map(image.configs.topics)]
+  const topics = new Map(image.topics)
+  const topicConfigs = new Map(image.configs.topics)
   for (const [id, { configs, topic }] of image.deletedTopics) {
     topics.set(id, topic)
     if (configs.size > 0) topicConfigs.set(id, configs)

@@ -16,7 +16,10 @@ export function selectsTopic(mirror: Pick<MirrorImage, 'state' | 'settings' | 'p
 
 /** Backtracks only to the last `*`. A regular expression could take exponential time. */
 function matchesGlob(pattern: string, name: string): boolean {
-  let [inPattern, inName, star, afterStar] = [0, 0, -1, 0]
+  let inPattern = 0
+  let inName = 0
+  let star = -1
+  let afterStar = 0
   while (inName < name.length) {
     if (pattern[inPattern] === '*') {
       star = inPattern++

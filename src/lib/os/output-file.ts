@@ -42,7 +42,8 @@ export function writeOutputFile(path: string, data: string | Uint8Array, options
 export function isStdout(path: string): boolean {
   if (path === '-') return true
   if (!fs.existsSync(path)) return false
-  const [named, stdout] = [fs.statSync(path), fs.fstatSync(1)]
+  const named = fs.statSync(path)
+  const stdout = fs.fstatSync(1)
   return named.dev === stdout.dev && named.ino === stdout.ino
 }
 

@@ -20,7 +20,9 @@ const PREFIX_BYTES = 6
 const CRC_AT = 2
 const ENTRY_BYTES = 46
 const NOTE_EPOCH = -1
-const [ACTIVITY, RANGE_START, RANGE_END] = [-101, -102, -103]
+const ACTIVITY = -101
+const RANGE_START = -102
+const RANGE_END = -103
 const NOTE = { producerId: -1, producerEpoch: NOTE_EPOCH, lastSequence: -1, lastOffset: -1, currentTxnFirstOffset: -1 }
 
 /** One batch of a producer. Kafka writes only one entry per producer, and uses the last entry if there are several. */

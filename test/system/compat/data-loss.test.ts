@@ -27,7 +27,8 @@ describe('a loss of records before an upgrade is finalized @slow', () => {
         release: built.directory,
         controllerConfig
       })
-      const [broker, controller] = [cluster.brokers[0]!, cluster.controllers[0]!]
+      const broker = cluster.brokers[0]!
+      const controller = cluster.controllers[0]!
       await using weir = await connect({ bootstrap: cluster.bootstrap, timeoutMs: 60_000 })
       const { admin } = weir
       const restart = async (release: string | undefined, whileStopped?: () => void) => {

@@ -27,7 +27,8 @@ describe('a follower of release 0.5 that has deleted unexpired records @slow', (
     const built = await buildEarlierRelease(EARLIER_RELEASES.find(({ name }) => name === '0.5')!)
     if ('missing' in built) return skip(this, built.missing)
     const directory = mkdtempSync(join(tmpdir(), 'weir-clock-'))
-    const [prefix, script] = [join(directory, 'ahead'), join(directory, 'clock.cjs')]
+    const prefix = join(directory, 'ahead')
+    const script = join(directory, 'clock.cjs')
     writeFileSync(script, wrongClock(prefix))
     const brokerConfig = { 'log.retention.check.interval.ms': '100' }
     const options = { controllers: 1, brokers: 3, port: 'free', brokerConfig, release: built.directory } as const

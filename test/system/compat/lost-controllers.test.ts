@@ -17,7 +17,8 @@ describe('data stored by earlier releases, after the loss of all controllers', (
 
   for (const version of readdirSync(repoPath(SAMPLES))) {
     it(`format ${version} is rejected and left unchanged`, async () => {
-      const [sample, directory] = [newDir(), newDir()]
+      const sample = newDir()
+      const directory = newDir()
       execFileSync('tar', ['-xzf', repoPath(SAMPLES, version, 'data.tar.gz'), '-C', sample])
       // Copy a broker's meta.properties, so that the new cluster gets the same cluster id as the archived data.
       mkdirSync(`${directory}/identity`)

@@ -77,7 +77,8 @@ function endOfParameters(text: string, from: number): number {
  */
 function* checksOf(types: string, entry: string, index: number): Generator<readonly [what: string, code: string]> {
   const text = readFileSync(join(types, entry), 'utf8')
-  const [now, then] = [`now${index}`, `then${index}`]
+  const now = `now${index}`
+  const then = `then${index}`
   const declared = [...text.matchAll(/^export declare function (\w+)/gm)].map(([, name]) => name!)
   for (const name of [...declared, ...reexported(text).filter(isFunction)]) {
     yield [`function ${name}`, `export const ${name}: typeof ${then}.${name} = ${now}.${name}`]

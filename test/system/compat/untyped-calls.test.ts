@@ -104,7 +104,8 @@ describe('the request in the audit log', () => {
 
   for (const [method, request, fields] of REQUESTS) {
     it(`has the fields of releases 0.2 and 0.3 for ${method.path}`, async () => {
-      const [clock, logger] = [new FakeTime(), new FakeLogger()]
+      const clock = new FakeTime()
+      const logger = new FakeLogger()
       const controller = { latestImage: EMPTY_IMAGE, leadership: { leaderId: 1 } } as ActiveController
       const audit = new AdminAudit(controller, createOpenAccess(new AuditLog({ clock, logger })), clock)
       const handle = audit.audited(method as Method<unknown, unknown>, () => Promise.resolve(response))

@@ -36,10 +36,12 @@ function isRunning(pid: number): boolean {
 
 async function start(flags: Readonly<Record<string, string>> = {}) {
   const reservations = new PortReservations()
-  const [http, listen] = [`127.0.0.1:${await reservations.reserve()}`, `127.0.0.1:${await reservations.reserve()}`]
+  const http = `127.0.0.1:${await reservations.reserve()}`
+  const listen = `127.0.0.1:${await reservations.reserve()}`
   const required = { 'node.id': '7', 'cluster.id': 'c', listen, 'data.dir': '/d', controllers: `1@${listen}` }
   const config = loadConfig(BROKER_KEYS, 'broker', { flags: { ...required, http, ...flags } })
-  const [time, logger] = [new FakeTime(), new FakeLogger()]
+  const time = new FakeTime()
+  const logger = new FakeLogger()
   const ports = { clock: time, timers: time, logger, onInternalError: failOnInternalError }
   const gateway = new ConsoleGateway({
     ...ports,

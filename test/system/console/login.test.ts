@@ -72,7 +72,8 @@ describe('console of a secure cluster', () => {
       await secure.addUser('alice', passwordOf('alice'))
       const attempt = (user: string, password: string) =>
         secure.client().request('POST', 'session', { body: { user, password } })
-      const [wrong, unknown] = [await attempt('alice', 'wrong'), await attempt('nobody', 'wrong')]
+      const wrong = await attempt('alice', 'wrong')
+      const unknown = await attempt('nobody', 'wrong')
       expect([wrong.status, wrong.headers['set-cookie']]).to.deep.equal([401, undefined])
       expect(unknown.body).to.deep.equal(wrong.body)
       const { body, headers } = await attempt('alice', passwordOf('alice'))
@@ -90,7 +91,8 @@ describe('console of a secure cluster', () => {
     })
 
     it('invalidates the cookie at logout and at the next login', async () => {
-      const [client, thief] = [await secure.logIn('alice'), secure.client()]
+      const client = await secure.logIn('alice')
+      const thief = secure.client()
       for (const end of [
         () => client.logIn({ user: 'alice', password: passwordOf('alice') }),
         () => client.delete('session')
@@ -103,7 +105,9 @@ describe('console of a secure cluster', () => {
     })
 
     it('ends the sessions of a user who is removed or gets a new password', async () => {
-      const [alice, bob, carol] = [await secure.logIn('alice'), await secure.logIn('bob'), await secure.logIn('carol')]
+      const alice = await secure.logIn('alice')
+      const bob = await secure.logIn('bob')
+      const carol = await secure.logIn('carol')
       await secure.weir.admin.removeUser('bob')
       await secure.weir.admin.setUser('carol', 'a new password')
       await untilLoggedOut(bob)
@@ -177,20 +181,16 @@ describe('console of a secure cluster', () => {
     after(() => Promise.all(connections.map((weir) => weir.close())))
 
     it("are authorized for the user and the browser's address, on streams too", async () => {
-      const [office, home] = [
-        await connectAs({ name: 'erin', host: OFFICE }),
-        await connectAs({ name: 'erin', host: HOME })
-      ]
+      const office = await connectAs({ name: 'erin', host: OFFICE })
+      const home = await connectAs({ name: 'erin', host: HOME })
       expect(await readFirst(office)).to.equal('first')
       expect(await nameOf(readFirst(home))).to.equal('TOPIC_AUTHORIZATION_FAILED')
       expect(await nameOf(write(home))).to.equal('TOPIC_AUTHORIZATION_FAILED')
     })
 
     it('keep the user when they are forwarded to a controller or a coordinator', async () => {
-      const [office, home] = [
-        await connectAs({ name: 'erin', host: OFFICE }),
-        await connectAs({ name: 'erin', host: HOME })
-      ]
+      const office = await connectAs({ name: 'erin', host: OFFICE })
+      const home = await connectAs({ name: 'erin', host: HOME })
       expect(await nameOf(home.admin.createTopic({ name: 'new' }))).to.equal('TOPIC_AUTHORIZATION_FAILED')
       await office.admin.createTopic({ name: 'new', replicationFactor: 1 })
       // The coordinators of these groups are spread over both brokers.
@@ -211,7 +211,8 @@ describe('console of a secure cluster', () => {
 
     it('are rejected without a user, and from anyone but a broker, for every method and transport', async () => {
       const header = delegationHeader({ name: 'admin', host: OFFICE })
-      const [broker, controller] = [secure.cluster.broker(1).address, secure.cluster.controller(1).address]
+      const broker = secure.cluster.broker(1).address
+      const controller = secure.cluster.controller(1).address
       for (const [file, authorization] of [
         ['broker-1', undefined],
         ['broker-1', 'Delegated x'],

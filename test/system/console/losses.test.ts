@@ -29,7 +29,8 @@ describe('console: data loss', () => {
   after(() => fixture.close())
 
   it('names only the topics that the user may describe, and lets only an administrator acknowledge', async () => {
-    const [admin, alice] = [await fixture.logIn('admin'), await fixture.logIn('alice')]
+    const admin = await fixture.logIn('admin')
+    const alice = await fixture.logIn('alice')
     const { items } = await alice.get<Page<DataLoss>>('losses')
     expect(items[0]).to.include({ topic: 'orders', fromOffset: 0, toOffset: 2, cause: 'disk-fault' })
     const { problems } = await alice.get<Overview>('overview')

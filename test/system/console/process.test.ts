@@ -45,7 +45,8 @@ describe('console of a broker process', () => {
       logLevel: 'info'
     })
     try {
-      const [broker, controller] = [cluster.brokers[0]!, cluster.controllers[0]!]
+      const broker = cluster.brokers[0]!
+      const controller = cluster.controllers[0]!
       await using weir = await connect(readClientFile(cluster.clientFile!))
       await weir.admin.addAcls([
         { principal: 'User:alice', resourceType: 'TOPIC', resourceName: 'mine', operation: 'CREATE', host: BROWSER }

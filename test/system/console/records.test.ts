@@ -206,7 +206,8 @@ describe('the limits of searches in the console', () => {
     ] as const
     for (const [change, stepMs, message] of cases) {
       const first = { ...page, ...change } as unknown as SearchResult
-      let [text, nowMs] = ['', 0]
+      let text = ''
+      let nowMs = 0
       await exportRecords({
         clock: { monotonicMs: () => (nowMs += stepMs) },
         first,

@@ -163,7 +163,8 @@ describe("the console's schemas and decoded records @slow", () => {
   })
 
   it("never decodes with another user's schemas or denials", async () => {
-    const [allowed, denied] = [clients.get('READ')!, clients.get('DESCRIBE')!]
+    const allowed = clients.get('READ')!
+    const denied = clients.get('DESCRIBE')!
     for (const path of contentPaths()) {
       expect(await textOf(allowed, `${path}&decode=true`), path).to.contain('note')
       expect(await textOf(denied, `${path}&decode=true`), path).not.to.contain('note')

@@ -65,7 +65,8 @@ describe('console sessions', () => {
   })
 
   it('ends a session when its token expires, even if the timer is late', async () => {
-    const [timely, late] = [await logIn('alice', time.wallMs() + 500), await logIn('bob', time.wallMs() + 900)]
+    const timely = await logIn('alice', time.wallMs() + 500)
+    const late = await logIn('bob', time.wallMs() + 900)
     await time.advance(500)
     expect([timely.ended.aborted, request(late)]).to.deep.equal([true, true])
     time.advanceWithoutTimers(400)
@@ -79,7 +80,9 @@ describe('console sessions', () => {
   })
 
   it("makes room by ending the user's own least recently used session", async () => {
-    const [bob, used, unused] = [await logIn('bob'), await logIn('alice'), await logIn('alice')]
+    const bob = await logIn('bob')
+    const used = await logIn('alice')
+    const unused = await logIn('alice')
     request(used)
     for (let count = 2; count <= SESSIONS_PER_USER_MAX; count++) await logIn('alice')
     expect([bob, used, unused].map(request)).to.deep.equal([true, true, false])

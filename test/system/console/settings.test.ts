@@ -67,7 +67,8 @@ describe('console settings', () => {
 
   it('warns if any mode exposes records to the network', () => {
     const warnings = (flags: Flags) => {
-      const [time, logger] = [new FakeTime(), new FakeLogger()]
+      const time = new FakeTime()
+      const logger = new FakeLogger()
       const ports = { clock: time, timers: time, logger, onInternalError: failOnInternalError }
       new ConsoleGateway({
         ...ports,

@@ -176,7 +176,8 @@ describe('the Helm chart', () => {
 
   it('exposes gRPC only on request, through one Service for the ready brokers, and restarts no pod for it', async () => {
     const isGrpc = ({ metadata }: Resource) => metadata.name === 'weir-grpc'
-    const [without, exposed] = [await render(...FEATURES), await render(...FEATURES, GRPC)]
+    const without = await render(...FEATURES)
+    const exposed = await render(...FEATURES, GRPC)
     expect(without.filter(isGrpc)).to.deep.equal([])
     const { spec } = exposed.find(isGrpc)!
     expect(spec).to.deep.include({

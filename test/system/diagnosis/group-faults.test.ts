@@ -24,7 +24,8 @@ describe('explain names the cause of a fault in a group or transaction', () => {
     brokerConfig: { 'offsets.topic.replication.factor': '1', 'group.min.session.timeout.ms': '100' }
   })
   const cleanups: (() => Promise<unknown>)[] = []
-  let [topic, group] = ['', '']
+  let topic = ''
+  let group = ''
   let topics = 0
   const explained = (causes: readonly FindingCode[], notes?: readonly FindingCode[]) =>
     diagnosed(() => fixture.weir.admin.explain({ group }, { watchMs: 1_000 }), causes, notes)
@@ -101,7 +102,8 @@ describe('explain names the cause of a fault in a group or transaction', () => {
   /** Leaves a transaction with one record open until the end of the test. */
   async function openTransaction(transactionalId: string): Promise<void> {
     const producer = fixture.weir.producer({ transactionalId, transactionTimeoutMs: 600_000 })
-    const [written, finished] = [deferred<void>(), deferred<void>()]
+    const written = deferred<void>()
+    const finished = deferred<void>()
     const transaction = producer.transaction(async (open) => {
       await open.send({ topic, value: 'open', timestamp: Date.now() - OLD.ageMs })
       written.resolve()
@@ -238,7 +240,8 @@ describe('explain names the cause of a fault in a group or transaction', () => {
   it('a rebalance waits for a Kafka consumer that does not rejoin @slow', async () => {
     await create(0)
     const address = await coordinatorAddress()
-    const [first, second] = [await KafkaClient.connect(address), await KafkaClient.connect(address)]
+    const first = await KafkaClient.connect(address)
+    const second = await KafkaClient.connect(address)
     cleanups.push(() => Promise.resolve([first.close(), second.close()]))
     await joinSilently(first, 300_000)
     joinSilently(second, 300_000).catch(noop)

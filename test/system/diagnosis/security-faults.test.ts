@@ -21,7 +21,8 @@ const PASSWORDS = { 'tls.client.auth': 'none', 'sasl.enabled.mechanisms': 'SCRAM
 describe('doctor and explain name the cause of a fault in TLS, logins or permissions', () => {
   const newDirectory = scratch('diagnosis')
   const connections: Weir[] = []
-  let [dir, foreignDir] = ['', '']
+  let dir = ''
+  let foreignDir = ''
   let secure: SecureCluster
   const asAdmin = () => ({ tls: { ca: secure.ca, cert: secure.adminCert } })
   const reissue = (hosts: readonly string[], days: number) =>

@@ -51,7 +51,8 @@ describe('the manual: the migration guide', function () {
     const producer = old.producer()
     for (const value of ['a', 'b', 'c']) await producer.send({ topic: 'orders', value })
     await old.admin.trimPartition({ topic: 'orders', partition: 0 }, 1)
-    const [file, from] = [join(newDir(), 'client.properties'), source.kafkaBootstrap.join()]
+    const file = join(newDir(), 'client.properties')
+    const from = source.kafkaBootstrap.join()
     writeFileSync(file, `bootstrap.servers=${from}\n`)
     replacements = { 'client.properties': file, 'weir-1:9092': from, 'http://registry-1:8081': source.schemaRegistry }
   })

@@ -141,7 +141,9 @@ describe('the manual: the recovery guide', () => {
   })
 
   procedure(['Rolled-back controller disk'], { controllers: 3, brokers: 1 }, async (cluster, step) => {
-    const [intact, faulty, lagging] = [cluster.controller(1), cluster.controller(2), cluster.controller(3)]
+    const intact = cluster.controller(1)
+    const faulty = cluster.controller(2)
+    const lagging = cluster.controller(3)
     await cluster.createTopic('old', [1])
     await cluster.waitUntilHealthy()
     const snapshot = join(cluster.dir, 'snapshot')

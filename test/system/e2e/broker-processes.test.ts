@@ -168,7 +168,8 @@ describe('weir broker --processes', () => {
   it('finds partitions and quarantines in a process directory that is a symbolic link', async () => {
     hosts = await BrokerHosts.start()
     const root = String((await hosts.add(1)).settings['data.dir'])
-    const [dir, link] = [`${root}/first`, `${root}/first/process.1`]
+    const dir = `${root}/first`
+    const link = `${root}/first/process.1`
     for (const path of ['first', 'second/t-0', 'second/quarantine/t-0.1.committed'])
       mkdirSync(join(root, path), { recursive: true })
     writeFileSync(`${root}/second/t-0/00000000000000000000.log`, '')

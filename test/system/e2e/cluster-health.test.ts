@@ -155,7 +155,8 @@ describe('the command line during an outage', () => {
   it('reports a partition that commits nothing because a disk hangs', async () => {
     await start({ controllers: 1, brokers: 1, topics: [] })
     const { disk } = cluster.broker(1)
-    const [create, open] = [disk.createNow.bind(disk), disk.open.bind(disk)]
+    const create = disk.createNow.bind(disk)
+    const open = disk.open.bind(disk)
     let hang = Promise.resolve()
     const hanging = (path: string, file: ReturnType<typeof create>) => {
       const sync = file.sync.bind(file)
@@ -253,7 +254,8 @@ describe('the command line during an outage', () => {
 
     it('`weir consume --group` warns and continues if it has already joined the group', async () => {
       const { coordinator, client } = await startWithCoordinator()
-      let [out, err] = ['', '']
+      let out = ''
+      let err = ''
       const args = ['consume', 't', '--group', 'g', '--max', '2', '--timeout', '2s']
       const running = run(await allCommands(), [...args, '--bootstrap', cluster.bootstrap.join()], {
         io: {

@@ -30,7 +30,8 @@ describe('changing the controllers', () => {
 
   it('keeps brokers and clients connected after every seed has been replaced', async () => {
     cluster = await startCluster({ controllers: 1, brokers: 2 })
-    const [present, absent] = [cluster.broker(1), cluster.broker(2)]
+    const present = cluster.broker(1)
+    const absent = cluster.broker(2)
     await absent.stop()
     const weir = await connect({ bootstrap: [cluster.controller(1).address] })
     try {

@@ -176,7 +176,8 @@ describe('data from another cluster', () => {
     })
 
     it("a broker does not start in a controller's directory", async () => {
-      const [broker, controller] = [cluster.broker(1), cluster.controller(1)]
+      const broker = cluster.broker(1)
+      const controller = cluster.controller(1)
       for (const node of [broker, controller]) await node.kill()
       rmSync(broker.directory, { recursive: true })
       renameSync(controller.directory, broker.directory)

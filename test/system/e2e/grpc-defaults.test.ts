@@ -105,7 +105,9 @@ describe('Data.Produce without acks', () => {
 describe('a gRPC client with default options', () => {
   const fixture = useCluster({ controllers: 1, brokers: 1 })
   const connectPlain = () => plainClient(fixture.cluster.broker(1).address)
-  const [PARTITIONS, RECORDS, VALUE_BYTES] = [6, 1_000, 1_024]
+  const PARTITIONS = 6
+  const RECORDS = 1_000
+  const VALUE_BYTES = 1_024
   const topic = 'backlog'.padEnd(200, '-')
   const offsetsOf = ({ batches, records }: FetchResult) =>
     [...records, ...recordsIn(batches)].map(({ offset }) => offset)
@@ -173,7 +175,8 @@ describe('a gRPC client with default options', () => {
     }
   }
 
-  const [TRUNCATED, EMPTY] = [Buffer.of(0x0a, 0x7f), Buffer.alloc(0)]
+  const TRUNCATED = Buffer.of(0x0a, 0x7f)
+  const EMPTY = Buffer.alloc(0)
   const { fetchStream, produceStream } = methods.data
   const MISTAKES: readonly (readonly [Method<unknown, unknown>, string, ...object[]])[] = [
     ...[produceStream, fetchStream, methods.groups.join, methods.queues.work].flatMap((method) => [

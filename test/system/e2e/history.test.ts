@@ -26,7 +26,8 @@ describe('the history of a cluster', () => {
   it('tells gRPC, the Kafka protocol and automatic creation apart', async () => {
     await fixture.weir.admin.createTopic({ name: 'orders', configs: { 'retention.ms': '60000' } })
     const kafka = new Kafka({ brokers: [...fixture.cluster.kafkaBootstrap], logLevel: logLevel.NOTHING })
-    const [admin, producer] = [kafka.admin(), kafka.producer()]
+    const admin = kafka.admin()
+    const producer = kafka.producer()
     try {
       await Promise.all([admin.connect(), producer.connect()])
       await admin.deleteTopics({ topics: ['orders'] })

@@ -181,7 +181,8 @@ describe('the identity of a client', function () {
     })
 
     it('results in HTTP 503 instead of 401 while the signing keys are unavailable', async () => {
-      const [provider, keys] = [await identityProvider(), pathToFileURL(join(dir, 'missing.json')).href]
+      const provider = await identityProvider()
+      const keys = pathToFileURL(join(dir, 'missing.json')).href
       const local = await LocalCluster.start({
         controllers: 1,
         brokers: 1,
@@ -206,7 +207,8 @@ describe('the identity of a client', function () {
     })
 
     it('is verified on a retry when the signing keys were temporarily unavailable', async () => {
-      const [provider, file] = [await identityProvider(), join(dir, 'keys.json')]
+      const provider = await identityProvider()
+      const file = join(dir, 'keys.json')
       const keys = provider.publish(file)
       rmSync(file)
       await secure.restart(settings(keys))

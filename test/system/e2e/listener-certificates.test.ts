@@ -21,7 +21,10 @@ const HOST = { type: 'ip', value: '127.0.0.1' } as const
 describe('a listener with its own certificate and CA', () => {
   const newDir = scratch('listener-certificates')
   let secure: SecureCluster
-  let [inside, outside, serverCert, adminCert] = ['', '', '', '']
+  let inside = ''
+  let outside = ''
+  let serverCert = ''
+  let adminCert = ''
   let settings: Record<string, string>
 
   before(async () => {
@@ -43,7 +46,8 @@ describe('a listener with its own certificate and CA', () => {
   after(() => secure.cluster.close())
 
   function topicsFor(certFile: string, trusted = outside): Promise<string> {
-    const [ca, cert] = [readFileSync(join(trusted, 'ca.pem')), readFileSync(certFile)]
+    const ca = readFileSync(join(trusted, 'ca.pem'))
+    const cert = readFileSync(certFile)
     return KafkaClient.connect(secure.cluster.broker(1).kafkaAddress, { ca, cert, key: cert })
       .then((client) => client.send(metadata, 9, { topics: null }).finally(() => client.close()))
       .then(

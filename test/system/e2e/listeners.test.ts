@@ -52,7 +52,8 @@ describe('multiple Kafka listeners', () => {
 
   it('advertise the address of the listener that the client connected to', async () => {
     const { tls } = readClientFile(cluster.clientFile!)
-    const [ca, cert] = [readFileSync(tls!.ca!), readFileSync(tls!.cert!)]
+    const ca = readFileSync(tls!.ca!)
+    const cert = readFileSync(tls!.cert!)
     const [inside, outside, plain] = ports.map((port) => `127.0.0.1:${port}`)
     expect(await brokersFor(await KafkaClient.connect(inside!, { ca, cert, key: cert }))).to.equal(inside)
     const client = await KafkaClient.connect(outside!, { ca })

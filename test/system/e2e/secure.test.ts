@@ -48,7 +48,8 @@ describe('a secure cluster', () => {
     const weir = await connect(file)
     await weir.admin.createTopic({ name: TOPIC, partitions: 1, replicationFactor: 2 })
     await weir.producer().send({ topic: TOPIC, value: 'from Weir' })
-    const [ca, cert] = [readFileSync(file.tls!.ca!), readFileSync(file.tls!.cert!)]
+    const ca = readFileSync(file.tls!.ca!)
+    const cert = readFileSync(file.tls!.cert!)
     const kafka = new Kafka({
       brokers: cluster.kafkaBootstrap,
       logLevel: logLevel.NOTHING,

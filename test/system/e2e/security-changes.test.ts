@@ -63,7 +63,8 @@ describe('security changes under load', () => {
 
   /** Opens a producer and a consumer. Returns two functions: the first sends a record, and the second polls. */
   async function busy(weir: Weir): Promise<readonly Act[]> {
-    const [producer, consumer] = [weir.producer(), weir.consumer({ topics: ['t'], from: 'start' })]
+    const producer = weir.producer()
+    const consumer = weir.consumer({ topics: ['t'], from: 'start' })
     const acts = [() => producer.send({ topic: 't', value: 'v' }), () => consumer.poll(LIMIT_MS)]
     for (const act of acts) await act()
     return acts
@@ -144,7 +145,8 @@ describe('security changes under load', () => {
     ])
 
     const [leaver, reader] = await Promise.all([asUser('leaver'), asUser('reader')])
-    const [ofLeaver, ofReader] = [await busy(leaver), await busy(reader)]
+    const ofLeaver = await busy(leaver)
+    const ofReader = await busy(reader)
     await admin.admin.removeUser('leaver')
     const removedMs = await untilRejected('SASL_AUTHENTICATION_FAILED', [
       ...ofLeaver,

@@ -59,7 +59,8 @@ describe('security settings', () => {
   })
 
   it('tls.mode decides whether Kafka clients may connect with and without TLS', async () => {
-    const [ca, cert] = [readFileSync(secure.ca), readFileSync(secure.adminCert)]
+    const ca = readFileSync(secure.ca)
+    const cert = readFileSync(secure.adminCert)
     for (const mode of ['accepted', 'used', 'required']) {
       await secure.restart({ 'tls.mode': mode, 'super.users': '' })
       const served = await Promise.all(
@@ -91,7 +92,8 @@ describe('security settings', () => {
     await secureNodes(other, 'other', [], 1)
     const { cert } = readClientFile(await secureClient(other, 'bob', secure.cluster, 1)).tls!
     const bob = { ...alice, tls: { ca: secure.ca, cert: cert! } }
-    const [cas, crl] = [join(other, 'both.pem'), join(other, 'crl.pem')]
+    const cas = join(other, 'both.pem')
+    const crl = join(other, 'crl.pem')
     writeFileSync(cas, [dir, other].map((of) => readFileSync(join(of, 'ca.pem'), 'utf8')).join('\n'))
     await secure.restart(SASL_SETTINGS)
     expect(await topicsOf(bob), 'unknown CA').to.equal('SASL_AUTHENTICATION_FAILED')

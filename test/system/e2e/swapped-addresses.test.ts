@@ -153,7 +153,8 @@ describe('two nodes that swap their IP addresses', () => {
       await until(() => (broker.isActive || broker.detail.startsWith('died') ? undefined : broker.detail))
       return broker.detail
     }
-    const [foreign, own] = [other.controller(1).address, cluster.controller(1).address]
+    const foreign = other.controller(1).address
+    const own = cluster.controller(1).address
     expect(await restartWith(foreign, own)).to.equal('active')
     expect(await restartWith(foreign)).to.match(/^died.*belongs to cluster/)
   })

@@ -112,7 +112,8 @@ describe('transactions', function () {
   })
 
   it('are fenced when a new producer starts with the same transactional id', async () => {
-    const [old, young] = [weir.producer({ transactionalId: 'twin' }), weir.producer({ transactionalId: 'twin' })]
+    const old = weir.producer({ transactionalId: 'twin' })
+    const young = weir.producer({ transactionalId: 'twin' })
     const send = (value: string) => (transaction: { send(record: object): unknown }) => {
       void transaction.send({ topic: 'mails', partition: 0, value })
     }

@@ -27,7 +27,8 @@ import { expectsZeroCopy } from '../../support/zero-copy.ts'
 import { cleanerOf, CONFIG, createLogFixture, type LogFixture } from '../../unit/broker/log/log-fixture.ts'
 import { batch } from '../../unit/broker/log/samples.ts'
 
-const [BATCHES, VALUE_BYTES] = [100, 10_000]
+const BATCHES = 100
+const VALUE_BYTES = 10_000
 /** This many copies of the log exceed any socket buffer. */
 const COPIES = 40
 const COMPACTION = { minDirtyRatio: 0, minLagMs: 0, maxLagMs: 0, deleteRetentionMs: 1 }
@@ -56,7 +57,8 @@ describe('zero-copy reads', () => {
 
   beforeEach(async function () {
     cleanUp = []
-    const [dir, disk] = [newDir(), nodeDisk()]
+    const dir = newDir()
+    const disk = nodeDisk()
     if (!expectsZeroCopy(dir)) this.skip()
     const files = new FilePool(disk)
     files.zeroCopy = 'verified'
@@ -159,7 +161,8 @@ describe('zero-copy reads', () => {
   })
 
   it('keeps the order of all writes while the socket is full', async () => {
-    const [large, small] = [Buffer.alloc(8e6, 1), Buffer.from('small')]
+    const large = Buffer.alloc(8e6, 1)
+    const small = Buffer.from('small')
     const receive = await sendToStalledReader([large], [small, ...copies(rangeOf()!), large, rangeOf()!], [small])
     expectBytes(await receive(), large, small, ...copies(written), large, written, small)
     expect(sentBytes()).to.be.above((COPIES * written.length) / 2)
@@ -243,7 +246,9 @@ describe('zero-copy reads', () => {
   for (const compaction of [undefined, COMPACTION]) {
     it(`repairs a ${compaction ? 'compacted log in a new file' : 'log in place'}, and keeps the sent bytes`, async () => {
       log.setConfig({ ...CONFIG, compaction })
-      const [range, last, segment] = [rangeOf(0, 2)!, await read(BATCHES - 1), log.segments.all[0]]
+      const range = rangeOf(0, 2)!
+      const last = await read(BATCHES - 1)
+      const segment = log.segments.all[0]
       const receive = await sendToStalledReader([range])
       corruptLastBatch()
       await read()

@@ -124,7 +124,9 @@ async function members(context: GroupCheckContext, settings: Partial<JoinCommand
   const { cluster, name, start } = context
   await cluster.createTopic(name, PARTITIONS)
   const group = new GroupUnderTest(context, { autoCommit: true, ...settings })
-  const [first, second, third] = [start(), start(), start()]
+  const first = start()
+  const second = start()
+  const third = start()
   await Promise.all([group.join(first), group.join(second)])
   await group.settled()
   await group.processes()
@@ -160,7 +162,9 @@ async function cooperative(context: GroupCheckContext): Promise<void> {
   const { cluster, name, start } = context
   await cluster.createTopic(name, PARTITIONS)
   const group = new GroupUnderTest(context, { cooperative: true })
-  const [first, second, third] = [start(), start(), start()]
+  const first = start()
+  const second = start()
+  const third = start()
   await Promise.all([group.join(first), group.join(second)])
   const before = await group.settled()
   await group.join(third)
@@ -182,7 +186,10 @@ async function readBy(member: ClientProgram, count: number): Promise<PollResult[
 /** Checks that a manually committed offset can be fetched, and that the group resumes from it. */
 async function commits({ cluster, name, start, lacks }: GroupCheckContext): Promise<void> {
   await cluster.createTopic(name)
-  const [group, topic, member, offset] = [name, name, start(), 3]
+  const group = name
+  const topic = name
+  const member = start()
+  const offset = 3
   const metadata = lacks.includes('commit metadata') ? '' : 'up to here'
   await cluster.write(topic, 1, PER_PARTITION)
   await member.join({ group, topics: [topic] })

@@ -80,7 +80,8 @@ describe('interop: certificates and tokens', function () {
     const kafka = await findKafka()
     if ('missing' in kafka) return skip(this, kafka.missing)
     const provider = await identityProvider()
-    const [token, properties] = [join(dirname(keys), 'token'), join(dirname(keys), 'client.properties')]
+    const token = join(dirname(keys), 'token')
+    const properties = join(dirname(keys), 'client.properties')
     writeFileSync(token, await provider.token({ sub: 'alice' }))
     const oauth = 'org.apache.kafka.common.security.oauthbearer'
     writeFileSync(

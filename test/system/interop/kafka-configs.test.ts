@@ -34,7 +34,8 @@ describe('interop: kafka-configs', () => {
   }
 
   it('changes the cluster and one broker, and shows the synonyms of a topic setting', async () => {
-    const [all, one] = ['--entity-type brokers --entity-default', '--entity-type brokers --entity-name 2']
+    const all = '--entity-type brokers --entity-default'
+    const one = '--entity-type brokers --entity-name 2'
     await (await cluster!.connect()).admin.createTopic({ name: 't', assignment: [[2]] })
     await configs(`${all} --alter --add-config log.retention.ms=7200000,min.insync.replicas=2`)
     await configs(`${one} --alter --add-config log.retention.ms=9000000`)
@@ -67,7 +68,8 @@ describe('interop: kafka-configs', () => {
   })
 
   it('shows no value for a deleted throttle', async () => {
-    const [broker, rate] = ['--entity-type brokers --entity-name 1', 'leader.replication.throttled.rate']
+    const broker = '--entity-type brokers --entity-name 1'
+    const rate = 'leader.replication.throttled.rate'
     await configs(`${broker} --alter --add-config ${rate}=1000000`)
     expect(await configs(`${broker} --describe --all`)).to.include(` ${rate}=1000000 `)
     await configs(`${broker} --alter --delete-config ${rate}`)

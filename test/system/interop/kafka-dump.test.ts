@@ -239,7 +239,8 @@ describe("interop: Kafka's DumpLogSegments", function () {
 
     it('reports a corrupt segment and a corrupt snapshot', async () => {
       const dir = copy()
-      const [log, snapshot] = [filesIn(dir, '.log')[1]!, filesIn(dir, '.snapshot').at(-1)!]
+      const log = filesIn(dir, '.log')[1]!
+      const snapshot = filesIn(dir, '.snapshot').at(-1)!
       flip(log, 200)
       flip(snapshot, 20)
       const found = reportedProblems(await dump([log, snapshot], '--deep-iteration'))

@@ -22,7 +22,8 @@ describe('interop: listener security', function () {
   this.timeout(120_000)
   const newDir = scratch('interop-listener-security')
   let secure: SecureCluster
-  let [dir, address] = ['', '']
+  let dir = ''
+  let address = ''
 
   before(async () => {
     dir = newDir()

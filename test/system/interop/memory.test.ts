@@ -8,7 +8,9 @@ import { RawClients } from '../memory/raw-clients.ts'
 import { CLIENTS, isSelected } from './clients.ts'
 import { skip } from './external-program.ts'
 
-const [TOPIC, PARTITIONS, LATEST] = ['bulk', 48, -1]
+const TOPIC = 'bulk'
+const PARTITIONS = 48
+const LATEST = -1
 
 describe('interop: default request size and connection limits', function () {
   if (!isSelected('franz-go')) return
@@ -34,7 +36,8 @@ describe('interop: default request size and connection limits', function () {
         headers: [],
         time: Date.now()
       }))
-      const [others, program] = [new RawClients(), found.start(address)]
+      const others = new RawClients()
+      const program = found.start(address)
       try {
         for (let index = 0; index < connections; index++) await others.tcp(address)
         await program.produce({ topic: TOPIC, partition: -1, records })

@@ -22,7 +22,8 @@ describe('interop: one queue of Kafka, gRPC and SDK workers', function () {
   this.timeout(600_000)
 
   it("processes each job once, and hands a killed Java consumer's jobs to the others", async function () {
-    const [jars, installed] = [await findShareConsumer(), await installPythonStubs()]
+    const jars = await findShareConsumer()
+    const installed = await installPythonStubs()
     if ('missing' in jars) return skip(this, jars.missing)
     if ('missing' in installed) return skip(this, installed.missing)
     await using cluster = await startCluster({ controllers: 1 })

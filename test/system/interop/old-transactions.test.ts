@@ -35,11 +35,13 @@ describe('interop: transactions before KIP-890', function () {
       ['consumer', 'confluent-kafka']
     ] as const) {
       it(`${name} consumes, transforms and produces in a ${protocol} group with members`, async function () {
-        const [producing, consuming] = [await find(name), await find(memberName)]
+        const producing = await find(name)
+        const consuming = await find(memberName)
         if ('missing' in producing) return skip(this, producing.missing)
         if ('missing' in consuming) return skip(this, consuming.missing)
         await using cluster = await ClusterUnderTest.open()
-        const [producer, member] = [producing.start(cluster.bootstrap), consuming.start(cluster.bootstrap)]
+        const producer = producing.start(cluster.bootstrap)
+        const member = consuming.start(cluster.bootstrap)
         try {
           await transform(cluster, { producer, member, protocol })
         } finally {

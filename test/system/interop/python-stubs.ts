@@ -15,7 +15,8 @@ export async function installPythonStubs(): Promise<PythonStubs> {
   const environment = await installPython('test/system/interop/clients/python/requirements.txt')
   if ('missing' in environment) return environment
   const python = join(environment.directory, 'bin', 'python')
-  const [flatCopies, sources] = [protosIn('proto'), protosIn('src/proto/weir/v1')]
+  const flatCopies = protosIn('proto')
+  const sources = protosIn('src/proto/weir/v1')
   const stubs = await installOnce({
     kind: 'python-stubs',
     inputs: [...flatCopies, ...sources],

@@ -18,7 +18,8 @@ describe('interop: the Python example of a worker', function () {
   this.timeout(600_000)
   const fixture = useCluster({ controllers: 1 })
   const createQueue = useQueues(() => fixture.weir)
-  let [python, stubs] = ['', '']
+  let python = ''
+  let stubs = ''
 
   before(async function () {
     const installed = await installPythonStubs()

@@ -68,7 +68,8 @@ describe('interop: quick starts with `weir up`', function () {
   })
 
   it('Spring Boot: the first application in its manual', async function () {
-    const [pom, source] = [`${SPRING}/pom.xml`, `${SPRING}/Application.java`]
+    const pom = `${SPRING}/pom.xml`
+    const source = `${SPRING}/Application.java`
     const jars = await findJars(pom)
     if ('missing' in jars) return skip(this, jars.missing)
     const compiled = await installOnce({

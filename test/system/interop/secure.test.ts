@@ -105,7 +105,8 @@ describe('interop: a secure cluster', function () {
   for (const [way, user] of isSelected('kcat') ? WAYS : []) {
     it(`commits a kcat transaction with ${way}`, async function () {
       if (versionOf('kcat', '-V') === undefined) return skip(this, 'kcat not found on the PATH')
-      const [name, input] = [`${user}-kcat-transaction`, join(files, 'input.txt')]
+      const name = `${user}-kcat-transaction`
+      const input = join(files, 'input.txt')
       writeFileSync(input, 'one\ntwo\n')
       await weir.admin.createTopic({ name, partitions: 1, replicationFactor: 3 })
       const result = await run(

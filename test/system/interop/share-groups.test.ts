@@ -22,7 +22,8 @@ describe('interop: share groups', function () {
   let tools: KafkaTools | undefined
 
   before(async function () {
-    const [consumer, kafka] = [await findShareConsumer(), await findKafka()]
+    const consumer = await findShareConsumer()
+    const kafka = await findKafka()
     if ('missing' in consumer) return skip(this, consumer.missing)
     if ('missing' in kafka) return skip(this, kafka.missing)
     classpath = consumer.classpath

@@ -11,7 +11,9 @@ import { skip } from './external-program.ts'
 import { buildGo } from './installed.ts'
 import { LineProcess } from './line-process.ts'
 
-const [CONSUMERS, PARTITIONS, RECORD_BYTES] = [200, 12, 900_000]
+const CONSUMERS = 200
+const PARTITIONS = 12
+const RECORD_BYTES = 900_000
 /** The oldest records must have left the tail cache, whose buffers all responses share. */
 const HISTORY_RECORDS = 5 * PARTITIONS
 const BUDGET_MIB = 256

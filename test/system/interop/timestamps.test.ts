@@ -12,7 +12,8 @@ import { isSelected } from './clients.ts'
 import { skip, tailOf } from './external-program.ts'
 import { findKafka, KafkaTools } from './kafka-tools.ts'
 
-const [LATEST, MAX_TIMESTAMP] = [-1, -3]
+const LATEST = -1
+const MAX_TIMESTAMP = -3
 const createPartitioner = Partitioners.DefaultPartitioner
 
 describe('interop: timestamps', function () {

@@ -143,10 +143,8 @@ describe('interop: MirrorMaker 2 from a real Kafka', function () {
   let mirror: Application
 
   before(async function () {
-    const [kafkaJars, mirrorJars] = [
-      await findRealKafka(),
-      await findJars('test/system/interop/clients/java-mirror/pom.xml')
-    ]
+    const kafkaJars = await findRealKafka()
+    const mirrorJars = await findJars('test/system/interop/clients/java-mirror/pom.xml')
     if ('missing' in kafkaJars) return skip(this, kafkaJars.missing)
     if ('missing' in mirrorJars) return skip(this, mirrorJars.missing)
     const kafka = await startRealKafka(kafkaJars.classpath, newDir())

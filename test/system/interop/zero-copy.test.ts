@@ -9,7 +9,8 @@ import { expectsZeroCopy } from '../../support/zero-copy.ts'
 import { isSelected, java } from './clients.ts'
 import { skip } from './external-program.ts'
 
-const [RECORDS, VALUE_BYTES] = [300, 10_000]
+const RECORDS = 300
+const VALUE_BYTES = 10_000
 
 describe('interop: zero-copy reads', function () {
   if (!isSelected('zero-copy')) return

@@ -11,7 +11,8 @@ export type Tally = Record<string, number>
 
 const CONNECTIONS = 8
 const IDS_PER_ROUND = 400
-const [GROUP_KEY, TRANSACTION_KEY] = [0, 1]
+const GROUP_KEY = 0
+const TRANSACTION_KEY = 1
 
 export const range = (length: number) => Array.from({ length }, (_, index) => index)
 

@@ -109,7 +109,8 @@ async function measure(size: Floods, cluster: LocalCluster, weir: Weir): Promise
       ])
       continue
     }
-    const [rssMib, evictions] = [peakRssMib(broker), metrics('weir_table_evictions_total')]
+    const rssMib = peakRssMib(broker)
+    const evictions = metrics('weir_table_evictions_total')
     findings.push([
       `${broker.name} evicted ${evictions} entries, and its peak RSS was ${rssMib} MiB`,
       rssMib < size.rssMibMax

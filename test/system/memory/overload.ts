@@ -36,7 +36,8 @@ const HISTORY_PARTITIONS = 16
 const HOLD_MS = 5_000
 const DEADLINE_MS = 120_000
 const ROUND_TRIP_MS_MAX = 10_000
-const [PRODUCE_VERSION, FETCH_VERSION] = [9, 11]
+const PRODUCE_VERSION = 9
+const FETCH_VERSION = 11
 const MEGABYTE_BATCH = batch(0, { records: 100, valueBytes: 9_990 })
 
 const range = (length: number) => Array.from({ length }, (_, index) => index)
@@ -94,7 +95,8 @@ async function measure(size: Overload, broker: LocalNode, weir: Weir, clients: R
   let after = await scrape(broker)
   for (let tries = 0; tries < 100 && after('weir_memory_used_bytes') > 0; tries++)
     after = await sleep(100).then(() => scrape(broker))
-  const [held, leaked] = [during('weir_memory_used_bytes'), after('weir_memory_used_bytes')]
+  const held = during('weir_memory_used_bytes')
+  const leaked = after('weir_memory_used_bytes')
   const changes = (await leaderEpoch()) - epoch
   return [
     [`${open} idle connections stayed open`, open === size.connections],

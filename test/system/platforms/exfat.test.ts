@@ -26,7 +26,8 @@ const IMAGE_BYTES = 2 ** 30
 function mountExfat(dir: string): () => void {
   const run = (program: string, ...args: string[]) =>
     execFileSync(program, args, { encoding: 'utf8', stdio: 'pipe', timeout: PROCESS_TIMEOUT_MS }).trim()
-  const [image, volume] = [join(dir, 'image'), join(dir, 'volume')]
+  const image = join(dir, 'image')
+  const volume = join(dir, 'volume')
   writeFileSync(image, '')
   truncateSync(image, IMAGE_BYTES)
   mkdirSync(volume)

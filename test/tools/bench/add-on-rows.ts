@@ -20,7 +20,9 @@ type Work = (batch: Buffer) => unknown
 export async function addOnsRow(): Promise<Measurement[]> {
   const text = Buffer.from(JSON.stringify(flights()))
   const plain = Array.from({ length: 32 }, (_, index) => text.subarray(index * BATCH_BYTES, (index + 1) * BATCH_BYTES))
-  const [lz4, snappy, zstd] = [lz4Library(), snappyLibrary(), loadNativeZstd()]
+  const lz4 = lz4Library()
+  const snappy = snappyLibrary()
+  const zstd = loadNativeZstd()
   const lz4Frames = plain.map((batch) => Buffer.from(lz4.compressFrameSync(batch)))
   const snappyBlocks = plain.map((batch) => Buffer.from(snappy.compressSync(batch)))
   return [

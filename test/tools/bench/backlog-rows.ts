@@ -17,7 +17,8 @@ import { rssMib } from './process-usage.ts'
 import { onOneBroker } from './size-rows.ts'
 
 const TOPIC = 'backlog'
-const [SMALL, LARGE] = [10_000, 10_000_000]
+const SMALL = 10_000
+const LARGE = 10_000_000
 const BATCH_RECORDS = 500
 /** Both backlogs are measured after the same amount of work, because work alone makes V8's heap grow. */
 const ACCEPTED = 5_000
@@ -47,7 +48,8 @@ export function backlogRow(): Promise<Measurement[]> {
       while (values.length < STARTS) values.push(await measure(ACCEPTED))
       return median(values)
     }
-    const [small, large] = [await medianAt(SMALL), await medianAt(LARGE)]
+    const small = await medianAt(SMALL)
+    const large = await medianAt(LARGE)
     return [
       { figure: 'RSS of a broker whose queue has a backlog of 10,000 records', value: small, unit: 'MiB' },
       { figure: '  10 million records', value: large, unit: 'MiB' },

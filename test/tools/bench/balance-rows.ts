@@ -75,7 +75,8 @@ function startLoad(weir: Weir) {
   let failure: Error | undefined
   const timer = setInterval(() => {
     for (let dueMs; (dueMs = startMs + (sent * 1000) / RECORDS_PER_SECOND) <= performance.now(); sent++) {
-      const [into, fromMs] = [latencies, dueMs]
+      const into = latencies
+      const fromMs = dueMs
       producer.send({ topic: TOPIC, key: `key-${sent % KEYS}`, value }).then(
         () => into.add(performance.now() - fromMs),
         (error: Error) => (failure ??= error)
@@ -121,7 +122,8 @@ async function measureExpansion(weir: Weir, pids: readonly number[]): Promise<Me
     replicas.filter(({ partition }) => !before[at]!.some((one) => one.partition === partition))
   )
   const movedBytes = sum(added.map(({ partition }) => sizes.get(partition)!))
-  const [p99Before, p99During] = [baseline.percentiles().p99, moving.percentiles().p99]
+  const p99Before = baseline.percentiles().p99
+  const p99During = moving.percentiles().p99
   return [
     {
       figure: '3 -> 5 brokers: replicas, most minus fewest',

@@ -24,10 +24,16 @@ const SETTLE_MS = 15_000
 const PAUSE_MS = 300
 const PASSWORD = 'password of the benchmark'
 /** One large topic and 900 small ones. Each small topic has one group, and the large topic has ten. */
-const [LARGE, LARGE_PARTITIONS, LARGE_GROUPS] = ['large', 1_000, 10]
-const [SMALL_TOPICS, SMALL_PARTITIONS, GROUPS] = [900, 10, 1_000]
+const LARGE = 'large'
+const LARGE_PARTITIONS = 1_000
+const LARGE_GROUPS = 10
+const SMALL_TOPICS = 900
+const SMALL_PARTITIONS = 10
+const GROUPS = 1_000
 const RECORDS_PER_PARTITION = 10
-const [TRANSACTIONAL_IDS, ACLS, QUOTAS] = [100, 1_000, 100]
+const TRANSACTIONAL_IDS = 100
+const ACLS = 1_000
+const QUOTAS = 100
 const CONCURRENCY = 50
 
 const SLOWEST_REQUEST = `Math.max(0, ...performance.getEntriesByType('resource')

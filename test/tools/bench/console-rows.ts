@@ -175,7 +175,8 @@ export async function openConsoleRow(harness: Harness): Promise<readonly Measure
   for (let round = 0; round < pairs; round++) {
     // Alternate the order, so that neither measurement always runs right after the other.
     const isOpenFirst = round % 2 === 0
-    const [first, second] = [await produce(isOpenFirst), await produce(!isOpenFirst)]
+    const first = await produce(isOpenFirst)
+    const second = await produce(!isOpenFirst)
     ratios.push(isOpenFirst ? first / second : second / first)
   }
   return [

@@ -65,7 +65,9 @@ function busySeconds(): number | undefined {
  */
 export function otherLoad(pids: readonly number[]): () => number {
   const ours = () => pids.reduce((sum, pid) => sum + (cpuSeconds(pid) ?? 0), 0)
-  const [beganMs, busyBefore, oursBefore] = [performance.now(), busySeconds() ?? 0, ours()]
+  const beganMs = performance.now()
+  const busyBefore = busySeconds() ?? 0
+  const oursBefore = ours()
   return () => {
     const others = (busySeconds() ?? 0) - busyBefore - (ours() - oursBefore)
     return Math.max(0, (others / ((performance.now() - beganMs) / 1000) / cpus().length) * 100)

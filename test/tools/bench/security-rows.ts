@@ -108,7 +108,8 @@ async function ratio(first: () => Promise<number>, second: () => Promise<number>
   for (let round = 0; round < ROUNDS; round++) {
     // Alternate the order, so that neither measurement always runs right after the other.
     const [one, other] = round % 2 === 0 ? [first, second] : [second, first]
-    const [a, b] = [await one(), await other()]
+    const a = await one()
+    const b = await other()
     ratios.push(round % 2 === 0 ? b / a : a / b)
   }
   return median(ratios)

@@ -135,7 +135,8 @@ async function fillStopped(
   { records, topic }: { readonly topic: string; readonly records: number },
   report: (text: string) => void
 ): Promise<void> {
-  const [{ clusterId }, { partitions, topicId }] = [await admin.describeCluster(), await admin.describeTopic(topic)]
+  const { clusterId } = await admin.describeCluster()
+  const { partitions, topicId } = await admin.describeTopic(topic)
   await stopAll(cluster, 'SIGTERM')
   const logs = await createDataDirFixture().open({
     disk: nodeDisk(),

@@ -123,7 +123,8 @@ async function jobsPerSecond({ backlog, name, start }: System, concurrency: numb
   const worker = await start(concurrency, () => done++)
   try {
     await sleep(WARM_UP_MS)
-    const [before, fromMs] = [done, performance.now()]
+    const before = done
+    const fromMs = performance.now()
     await sleep(RUN_MS)
     if (done >= backlog) throw new Error(`${name} finished its backlog of ${backlog} jobs before the end of the run`)
     return ((done - before) * 1_000) / (performance.now() - fromMs)
@@ -144,7 +145,8 @@ async function startWeir(brokers: number, cleanups: (() => unknown)[]): Promise<
   cleanups.push(() => weir.close())
   await weir.admin.createTopic({ name: 'jobs', partitions: 1, replicationFactor: brokers })
   await addJobs(weir, 'jobs', WEIR_BACKLOG)
-  const [lingering, eager] = [weir.producer(), weir.producer({ lingerMs: 0 })]
+  const lingering = weir.producer()
+  const eager = weir.producer({ lingerMs: 0 })
   let runs = 0
   return {
     name: brokers === 1 ? 'Weir, 1 broker' : `Weir, ${brokers} replicas`,
@@ -181,7 +183,8 @@ async function startBullMq(cleanups: (() => unknown)[]): Promise<System> {
   const installed = await installNode('test/tools/bench/peers/bullmq')
   if ('missing' in installed) throw new Error(installed.missing)
   const { Queue, Worker } = createRequire(join(installed.directory, 'package.json'))('bullmq') as BullMq
-  const [ports, dir] = [new PortReservations(), mkdtempSync(join(tmpdir(), 'weir-redis-'))]
+  const ports = new PortReservations()
+  const dir = mkdtempSync(join(tmpdir(), 'weir-redis-'))
   cleanups.push(
     () => ports.release(),
     () => rmSync(dir, { recursive: true, force: true })

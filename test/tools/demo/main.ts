@@ -166,7 +166,8 @@ function compare(feed: readonly Flight[], out: readonly ConsumedRecord[]): void 
     say(`    partition ${partition}: ${number(out.filter((record) => record.partition === partition).length)}`)
   }
   check(`the record counts match (${number(feed.length)})`, out.length === feed.length)
-  const [input, output] = [hashOf(feed.map(({ json }) => json)), hashOf(values)]
+  const input = hashOf(feed.map(({ json }) => json))
+  const output = hashOf(values)
   say(`  SHA-256 of the sorted input  ${input}\n  SHA-256 of the sorted output ${output}`)
   check('the hashes are equal', input === output)
   const origins = [...new Set(feed.map(({ origin }) => origin))]

@@ -55,10 +55,8 @@ function* mismatches(mismatch: Mismatch): Generator<Mismatch> {
   const { path, kafka, weir } = mismatch
   if (kafka === weir) return
   if (isStruct(kafka) && isStruct(weir)) {
-    const [kafkaParents, weirParents] = [
-      [kafka, ...mismatch.kafkaParents],
-      [weir, ...mismatch.weirParents]
-    ]
+    const kafkaParents = [kafka, ...mismatch.kafkaParents]
+    const weirParents = [weir, ...mismatch.weirParents]
     for (const field of new Set([...Object.keys(kafka), ...Object.keys(weir)])) {
       const inner = path === '' ? field : `${path}.${field}`
       yield* mismatches({ path: inner, kafka: kafka[field], weir: weir[field], kafkaParents, weirParents })
@@ -83,7 +81,8 @@ function paired(kafka: readonly Struct[], weir: readonly Struct[], isOrdered: bo
     isOrdered || identityOf(kafka[0] ?? {}).length === 0
       ? [() => 0]
       : [(element) => element, identityOf, (element) => identityOf(element).slice(0, 1)]
-  const [left, right] = [new Set(kafka), new Set(weir)]
+  const left = new Set(kafka)
+  const right = new Set(weir)
   const pairs: { kafka: Struct | undefined; weir: Struct | undefined }[] = []
   for (const key of keys) {
     const candidates = [...right].map((element) => ({ element, text: toJson(key(element)) }))

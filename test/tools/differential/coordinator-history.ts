@@ -158,7 +158,8 @@ export function followsLeave(one: Difference): boolean {
 export function isAfterDowngrade({ history }: Difference): boolean {
   const members = new Set<unknown>()
   const memberByInstance = new Map<string, unknown>()
-  let [hasClassic, isAfter] = [false, false]
+  let hasClassic = false
+  let isAfter = false
   for (const { api, request, response } of callsOf(history, 'ConsumerGroupHeartbeat', 'DescribeGroups', 'JoinGroup')) {
     const { errorCode, memberEpoch, memberId } = response
     const state = structsIn(response).find((one) => 'groupState' in one)?.['groupState']
@@ -200,7 +201,8 @@ export function isSuccessorOfLeader({ history, kafka, weir }: Difference): boole
  */
 export function followsStaleJoin({ history }: Difference): boolean {
   const members = new Set<unknown>()
-  let [isEmpty, isForgotten] = [false, false]
+  let isEmpty = false
+  let isForgotten = false
   for (const { api, request, response } of callsOf(history, 'ConsumerGroupHeartbeat', 'DescribeGroups', 'JoinGroup')) {
     const { errorCode, memberEpoch, memberId } = response
     if (api === 'DescribeGroups') {

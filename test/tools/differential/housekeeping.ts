@@ -79,7 +79,8 @@ export class Housekeeping {
    * DescribeAcls cannot detect the marker's arrival, because Weir forwards that request to the controller.
    */
   async #awaitMetadata(): Promise<void> {
-    const [admin, witness] = [await this.#admin(), await this.#clientOf(WITNESS)]
+    const admin = await this.#admin()
+    const witness = await this.#clientOf(WITNESS)
     // Create a dummy ACL to detect when the broker has caught up. The resource is deliberately named as if it belonged
     // to another test case, so that the normalizer removes the ACL from all responses.
     const key = `qzmarker-${this.#normalizer.prefix}${this.#markers.length}`

@@ -39,7 +39,8 @@ const DEDUPLICATING_APIS = new Set([
 
 const folded = (name: unknown) => String(name).replaceAll('.', '_')
 
-const [DYNAMIC_DEFAULT, STATIC] = [3, 4]
+const DYNAMIC_DEFAULT = 3
+const STATIC = 4
 
 /**
  * True if Weir and Kafka list the same synonyms for `min.insync.replicas`. The comparison ignores two sources in
@@ -88,7 +89,8 @@ function hasEpochOfDeletedTopic({ api, request, history, weir, weirParents }: Di
   const isFenced = (one: Struct) => errorAt([one]) === 'FENCED_LEADER_EPOCH'
   if (api !== 'Fetch' || Number(request['sessionEpoch']) <= 0) return false
   const structs = [...structsIn(weir), ...weirParents.slice(0, -1)]
-  const [topic, partition] = [structs.find((one) => 'topic' in one)?.['topic'], structs.find(isFenced)]
+  const topic = structs.find((one) => 'topic' in one)?.['topic']
+  const partition = structs.find(isFenced)
   const [deleted, created] = ['DeleteTopics', 'CreateTopics'].map((change) =>
     history.findLastIndex((one) =>
       callsOf([one], change).some(({ response }) =>

@@ -209,7 +209,8 @@ function isNearLimit({ history, kafkaParents, weirParents }: Difference): boolea
   )
   const limit = Number(setting?.['value'] ?? 5)
   const counts = (response: unknown) => structsIn(response).map(({ deliveryCount }) => Number(deliveryCount ?? 0))
-  const [kafka, weir] = [counts(kafkaParents.at(-1)), counts(weirParents.at(-1))]
+  const kafka = counts(kafkaParents.at(-1))
+  const weir = counts(weirParents.at(-1))
   const threshold = Math.min(limit, Math.max(2, Math.ceil(limit / 2)) + 1)
   return [...kafka, ...weir].some((count) => count >= threshold) && weir.every((count) => count <= limit)
 }

@@ -99,7 +99,8 @@ function holderOf(one: Difference, offset: number): unknown {
 export function validBatchesOf(one: Difference): Struct[] {
   const batches = sentForPartition(one).filter((batch) => 'acknowledgeTypes' in batch)
   const isValid = batches.every(({ acknowledgeTypes, firstOffset, lastOffset }, index) => {
-    const [types, size] = [acknowledgeTypes as number[], Number(lastOffset) - Number(firstOffset) + 1]
+    const types = acknowledgeTypes as number[]
+    const size = Number(lastOffset) - Number(firstOffset) + 1
     return (
       size > 0 &&
       (types.length === 1 || types.length === size) &&

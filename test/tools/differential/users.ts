@@ -39,7 +39,8 @@ export async function connectAs(address: string, user: string): Promise<KafkaCli
 
 /** Stores a SCRAM-SHA-256 credential for each user. */
 export async function createUsers(client: KafkaClient): Promise<void> {
-  const [salt, iterations] = [Buffer.from('differential'), 4096]
+  const salt = Buffer.from('differential')
+  const iterations = 4096
   const upsertions = await Promise.all(
     USERS.map(async (name) => ({
       name,

@@ -8,7 +8,8 @@ const PIPELINED_BYTES_MAX = 4 * 1024
 export function corrupt(original: Uint8Array, corruptions: readonly ByteCorruption[]): Buffer {
   return corruptions.reduce(
     (bytes, { at: position, hex, how }) => {
-      const [at, patch] = [position % Math.max(bytes.length, 1), Buffer.from(hex, 'hex')]
+      const at = position % Math.max(bytes.length, 1)
+      const patch = Buffer.from(hex, 'hex')
       if (how === 'truncate') return bytes.subarray(0, at)
       const rest = bytes.subarray(how === 'insert' ? at : at + patch.length)
       return Buffer.concat([bytes.subarray(0, at), how === 'remove' ? Buffer.alloc(0) : patch, rest])

@@ -179,7 +179,8 @@ export class Fuzzer {
     this.#clusters.set(isSecure, running)
     const { cluster } = running
     const { protocol } = listener
-    const [issued, accepted] = [new IssuedValues(), new Set<string>()]
+    const issued = new IssuedValues()
+    const accepted = new Set<string>()
     const context = { subject: cluster.subject(seed), issued, accepted, elementsMax: protocol.elementsMax }
     const session = protocol.connect(cluster.endpoint(listener, identity))
     const violations: Required<PropertyViolation>[] = []

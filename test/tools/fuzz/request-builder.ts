@@ -36,11 +36,9 @@ export function buildRequest(step: FuzzStep, fields: readonly FuzzField[], conte
 export function recordReply({ message }: FuzzStep, { outcome, response }: FuzzReply, context: BuildContext): void {
   const { accepted, issued } = context
   const producer = () => `${issued.get('producerId')}:${issued.get('producerEpoch')}`
-  const [previousProducer, previousOffset, sequence] = [
-    producer(),
-    issued.get('baseOffset'),
-    issued.get('baseSequence')
-  ]
+  const previousProducer = producer()
+  const previousOffset = issued.get('baseOffset')
+  const sequence = issued.get('baseSequence')
   issued.learn(response)
   const isAppended = /Produce(Stream)?$/.test(message) && issued.get('baseOffset') !== previousOffset
   // The sequence number is correct as long as the producer writes one record at a time to one partition. Otherwise, its

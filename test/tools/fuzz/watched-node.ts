@@ -84,7 +84,8 @@ export class WatchedNode {
         (line): PropertyViolation => ({ property: 'internal error', cause: causeIn(line), detail: `${name}: ${line}` })
       )
     const { processCpuMs: cpuMs, idleMs, longestTurnMs, peakRssBytes, usedBytes } = measured
-    const [peakRssMib, retainedMib] = [peakRssBytes / MIB, (usedBytes - this.#baselineBytes) / MIB]
+    const peakRssMib = peakRssBytes / MIB
+    const retainedMib = (usedBytes - this.#baselineBytes) / MIB
     if (longestTurnMs > TURN_MS_MAX) {
       violations.push({
         property: 'event loop',

@@ -59,7 +59,8 @@ export async function runMutant(mutant: Mutant, tree: string, seeds: number): Pr
 async function runSeeds(mutant: Mutant, tree: string, first: number, seeds: number): Promise<MutantResult> {
   const worker = pathToFileURL(resolve(tree, 'dist/test/tools', WORKERS[mutant.tool]))
   const pool = new WorkerPool<MutantTask, MutantOutcome>(worker, SEED_LIMIT_MS)
-  const [simulator, features] = [mutant.tool, featuresOf(mutant)]
+  const simulator = mutant.tool
+  const features = featuresOf(mutant)
   let next = first
   let killer: { readonly seed: number; readonly failure: SeedFailure } | undefined
   try {

@@ -55,7 +55,8 @@ describe('simulated Raft', () => {
   })
 
   it('is deterministic for a given seed', async () => {
-    const [first, again] = [await runRaftSeed(11), await runRaftSeed(11)]
+    const first = await runRaftSeed(11)
+    const again = await runRaftSeed(11)
     expect([...again.coverage]).to.deep.equal([...first.coverage])
   })
 })

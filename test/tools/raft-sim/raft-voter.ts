@@ -288,7 +288,8 @@ export class SimVoter implements ObservedVoter {
    */
   copyLevelDb(): () => void {
     const then = this.#sequence()
-    const [stores, back] = [this.#stores, this.#stores.copy(META)]
+    const stores = this.#stores
+    const back = this.#stores.copy(META)
     return () => {
       // The data directory has been wiped since the copy was taken.
       if (stores !== this.#stores) return
@@ -301,9 +302,13 @@ export class SimVoter implements ObservedVoter {
   /** Copies the whole disk. Returns a function that restores the copy, which may be called while the node is down. */
   copyDisk(): () => void {
     const files = this.#disk.view().map(({ path }) => [path, this.#disk.copyOf(path)] as const)
-    const [stores, restoreStore] = [this.#stores, this.#stores.copy(META)]
-    const [persisted, pending, acknowledged] = [structuredClone(this.persisted), this.#pending, this.#acknowledged]
-    const [restored, outdated] = [this.#restored, this.#outdated]
+    const stores = this.#stores
+    const restoreStore = this.#stores.copy(META)
+    const persisted = structuredClone(this.persisted)
+    const pending = this.#pending
+    const acknowledged = this.#acknowledged
+    const restored = this.#restored
+    const outdated = this.#outdated
     return () => {
       this.wipe()
       for (const [path, bytes] of files) this.#disk.put(path, bytes)

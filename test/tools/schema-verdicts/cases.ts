@@ -20,7 +20,8 @@ export function readCases(path: string): CompatibilityCase[] {
   return entries.map((entry: Record<string, unknown>, index) => {
     const isCompatible = entry['compatible']
     if (typeof isCompatible !== 'boolean') throw new Error(`${path}: case ${index + 1} has no boolean "compatible"`)
-    const [original, update] = [sourceOf(entry, 'original'), sourceOf(entry, 'update')]
+    const original = sourceOf(entry, 'original')
+    const update = sourceOf(entry, 'update')
     return { description: String(entry['description']), original, update, isCompatible }
   })
 }

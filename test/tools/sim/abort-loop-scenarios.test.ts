@@ -49,7 +49,8 @@ describe('a producer that aborts in a loop', () => {
         await weir.admin.createTopic({ name, partitions: 1, replicationFactor: 3 })
         await weir.admin.waitForTopic(name, 10_000)
       }
-      const [loop, steady] = [transactions(weir, 'loop'), transactions(weir, 'steady')]
+      const loop = transactions(weir, 'loop')
+      const steady = transactions(weir, 'steady')
 
       let outcome = 'abort'
       for (let count = 0; outcome === 'abort' && count < 3 * CAPACITY; count++) outcome = await loop('abort')

@@ -247,7 +247,8 @@ describe('accepting a loss @slow', () => {
         'delete.retention.ms': '100'
       }
       await create([1, 2], { ...SMALL_SEGMENTS, ...compaction, 'min.insync.replicas': '1' })
-      const [leader, follower] = [cluster.node('b1'), cluster.node('b2')]
+      const leader = cluster.node('b1')
+      const follower = cluster.node('b2')
       follower.kill()
       await weir.producer().send({ topic: 't', key: 'v0', value: null })
       leader.kill()
@@ -439,7 +440,8 @@ describe('accepting a loss in the internal topics @slow', () => {
           await create([1])
           const ids = new Set<number>()
           const use = async (round: number) => {
-            const [jobs, value] = [[] as string[], `a${round}`]
+            const jobs = [] as string[]
+            const value = `a${round}`
             const worker = weir.worker({ group: 'q', topics: ['t'], onWarning: noop, onSettled: noop }, (job) => {
               jobs.push(job.text())
               return job.reject('dead')

@@ -60,7 +60,8 @@ describe('at-most-once delivery', () => {
       await world.sleep(5_000)
       const taken = valuesOf([await takeOne(first)])
       const second = weir.consumer({ ...MEMBER, topics: ['two'] })
-      const [ofSecond, ofFirst] = [await drain(second), await drain(first)]
+      const ofSecond = await drain(second)
+      const ofFirst = await drain(first)
       expect(ofSecond.length).to.be.within(4, 5)
       expect([...taken, ...ofFirst, ...ofSecond].sort()).to.deep.equal([...numbered('p0-', 5), ...numbered('p1-', 5)])
     }))

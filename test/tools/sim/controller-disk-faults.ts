@@ -28,7 +28,8 @@ export class ControllerDisk {
 
   /** LevelDB is read only at startup, so a fault that involves it also cuts the power. The caller restarts the node. */
   damage(fault: ControllerDiskFault, random: Random): void {
-    const [cluster, node] = [this.#cluster, this.#node]
+    const cluster = this.#cluster
+    const node = this.#node
     if (fault === 'wipeDisk') return cluster.wipeController(node)
     node.wasWiped = true
     const storeFault = fault === 'rollBackDisk' ? 'rollBackStore' : STORE_FAULTS.find((one) => one === fault)

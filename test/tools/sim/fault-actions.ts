@@ -242,7 +242,8 @@ export class FaultActions {
 
   #slow(): void {
     const { links } = this.#cluster.network
-    const [from, to] = [this.#pick(this.#allHosts()), this.#pick(this.#cluster.nodes).name]
+    const from = this.#pick(this.#allHosts())
+    const to = this.#pick(this.#cluster.nodes).name
     const ms = 5 * power(300, unit(this.#random))
     this.#cluster.world.note('nemesis', 'slow', `${from}>${to} ${ms.toFixed(0)} ms`)
     links.slow(from, to, ms)
@@ -252,7 +253,8 @@ export class FaultActions {
   }
 
   #reset(): void {
-    const [a, b] = [this.#pick(this.#allHosts()), this.#pick(this.#cluster.nodes).name]
+    const a = this.#pick(this.#allHosts())
+    const b = this.#pick(this.#cluster.nodes).name
     this.#cluster.world.note('nemesis', 'reset', `${a} ${b}`)
     this.#cluster.network.reset(a, b)
   }

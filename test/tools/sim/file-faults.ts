@@ -94,7 +94,9 @@ export function damageFiles(disk: SimDisk, dir: string, options: DamageOptions):
 
 function list(parent: SimDirectory, dir: string, snapshot: DirectorySnapshot): readonly Target[] {
   return parent.names.flatMap((name) => {
-    const [entry, path, earlier] = [parent.live.get(name)!, `${dir}/${name}`, snapshot.get(name)]
+    const entry = parent.live.get(name)!
+    const path = `${dir}/${name}`
+    const earlier = snapshot.get(name)
     const below = entry instanceof SimDirectory ? list(entry, path, asDirectory(earlier)) : []
     return [{ parent, name, path, entry, earlier }, ...below]
   })

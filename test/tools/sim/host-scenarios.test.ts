@@ -104,7 +104,8 @@ describe('host scenarios', function () {
 
   it('warns of the other nodes that may stop with a host or a broker', () =>
     scenario(async ({ admin }) => {
-      const [host, broker] = [await admin.canStopHost('h1'), await admin.canStop(1)]
+      const host = await admin.canStopHost('h1')
+      const broker = await admin.canStop(1)
       expect([host.safe, broker.safe]).to.deep.equal([true, true])
       expect(host.warnings[0]?.message).to.contain('if controller 1 runs on this host')
       expect(broker.warnings[0]?.message).to.contain('can-stop --host h1')

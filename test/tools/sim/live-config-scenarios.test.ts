@@ -66,7 +66,8 @@ describe('live configuration', () => {
     withCluster({}, async ({ cluster, replicas, weir, world }) => {
       await produce(weir, 't', numbered('v', 5))
       await world.sleep(2_000)
-      const [topic, all] = [{ scope: 'topic', name: 't' } as const, { scope: 'broker', name: '' } as const]
+      const topic = { scope: 'topic', name: 't' } as const
+      const all = { scope: 'broker', name: '' } as const
       const preview = async (...args: Parameters<Weir['admin']['previewRetention']>) =>
         (await weir.admin.previewRetention(...args)).topics
       const everything = [{ topic: 't', partitions: 1, records: 5, sizeBytes: replicas()[0]!.log.sizeBytes }]

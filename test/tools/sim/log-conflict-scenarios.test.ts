@@ -11,7 +11,8 @@ import { drain, numbered, produce } from './scenario-records.ts'
 import { World } from './world.ts'
 
 const TARGET = { topic: 't', partition: 0 }
-const [OLD, RECENT] = [numbered('old', 3), numbered('recent', 5)]
+const OLD = numbered('old', 3)
+const RECENT = numbered('recent', 5)
 
 /** Leaves broker 1 as the leader with the `OLD` records. Brokers 2 and 3 are down, and also have the `RECENT` ones. */
 async function leadWithOldDisk(world: World, level: number, trimOffset: number, killDelayMs: number) {

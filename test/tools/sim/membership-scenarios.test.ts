@@ -13,7 +13,8 @@ async function replaceVoters({ cluster, world }: Scenario): Promise<readonly Sim
   const voter = cluster.addController({ join: true })
   voter.start()
   const { network } = cluster.clientPorts('operator')
-  const [first, last] = [network.dial(old[0]!.address), network.dial(voter.address)]
+  const first = network.dial(old[0]!.address)
+  const last = network.dial(voter.address)
   const request = { id: voter.id, address: voter.address, learnerOnly: false }
   await world.sleep(1_000)
   expect(await first.call(methods.admin.addController, request, 5_000)).to.have.property('voter', true)

@@ -67,11 +67,13 @@ function measureFailover(seed: number, brokerConfig: Record<string, string>, fau
     const producer = weir.producer()
     await producer.send({ topic: 't', value: 'before' })
     await world.sleep(1_500)
-    const [before, startMs] = [partition(), world.nowMs]
+    const before = partition()
+    const startMs = world.nowMs
     fault.inject(cluster)
     const sent = fault.isIdle === true ? undefined : producer.send({ topic: 't', value: 'during' })
     expect(await world.until(() => partition() !== before, 8_000, 1), 'ISR changed').to.equal(true)
-    const [after, failoverMs] = [partition(), world.nowMs - startMs]
+    const after = partition()
+    const failoverMs = world.nowMs - startMs
     expect(after.isr).to.have.members(replicas.filter((id) => id !== fault.loser))
     await Promise.all([sent, world.sleep(1_000)])
     expect(partition()).to.deep.equal(after)

@@ -92,7 +92,9 @@ function promising(steps: readonly string[], needed: ReadonlyMap<string, number>
     .sort((one, other) => needed.get(one)! - needed.get(other)!)
   const groups: string[][] = []
   while (groups.length < width && order.length > 0) {
-    let [size, gain, noneNeeded] = [1, 0, 1]
+    let size = 1
+    let gain = 0
+    let noneNeeded = 1
     for (const [index, step] of order.entries()) {
       noneNeeded *= 1 - needed.get(step)!
       if (noneNeeded * (index + 1) > gain) [size, gain] = [index + 1, noneNeeded * (index + 1)]

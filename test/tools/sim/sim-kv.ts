@@ -207,7 +207,8 @@ export class SimStores {
       range: (from, to, limit) =>
         this.#later(lifetime, 'range', 0.1, () => {
           enter(handle, 'read')
-          const [low, high] = [text(from), text(to)]
+          const low = text(from)
+          const high = text(to)
           const keys = content
             .keys()
             .filter((key) => key >= low && key < high)

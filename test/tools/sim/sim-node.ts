@@ -253,7 +253,8 @@ export class SimNode {
 
   /** Shuts the process down gracefully, like SIGTERM. */
   stop(): void {
-    const [lifetime, server] = [this.#lifetime, this.#server]
+    const lifetime = this.#lifetime
+    const server = this.#server
     if (lifetime === undefined || server === undefined || this.#stopping) return
     this.#stopping = true
     this.#noteServing()
@@ -350,7 +351,9 @@ export class SimNode {
   }
 
   #launch(lifetime: ProcessLifetime): Promise<RunningBroker | RunningController> {
-    const [world, program, ports] = [this.#world, this.#program, this.#ports(lifetime)]
+    const world = this.#world
+    const program = this.#program
+    const ports = this.#ports(lifetime)
     if (program.kind === 'broker') {
       return startBroker(program.config, ports, {
         tableLimitBytes: program.tableLimitBytes,

@@ -108,7 +108,8 @@ export class SimObjectStore {
     })
     return {
       put: (key, parts, signal, onProgress) => {
-        const [put, bytes] = [request('put', key), new Uint8Array(Buffer.concat(parts))]
+        const put = request('put', key)
+        const bytes = new Uint8Array(Buffer.concat(parts))
         const send = () => this.#send(lifetime, put, () => this.#put(put, bytes), onProgress)
         return this.bytesPerSecond === Infinity
           ? send()

@@ -37,7 +37,8 @@ export function endSend(file: SimFile, sent: SentBytes): void {
 /** Call this after a process has changed the file from `from` to `to`. Bytes that are `detached` stay as they were. */
 export function checkSentBytes(file: SimFile, from: number, to: number, detached = false): void {
   for (const sent of inFlight.get(file) ?? []) {
-    const [start, end] = [Math.max(from, sent.position), Math.min(to, sent.position + sent.bytes.length)]
+    const start = Math.max(from, sent.position)
+    const end = Math.min(to, sent.position + sent.bytes.length)
     if (start >= end) continue
     const now = Buffer.alloc(end - start)
     file.read(now, start)

@@ -49,7 +49,8 @@ async function run(): Promise<SoakReport> {
     retentionMs: Math.min(RETENTION_MS, Math.ceil(durationMs / 2))
   })
   const usedCpuMs = () => 1000 * sum([process.pid, ...cluster.pids].map((pid) => cpuSeconds(pid) ?? 0))
-  const [startMs, startCpuMs] = [performance.now(), usedCpuMs()]
+  const startMs = performance.now()
+  const startCpuMs = usedCpuMs()
   const elapsedMs = () => Math.round(performance.now() - startMs)
   const samples = nodes.map((): (Sample & ProbeResult)[] => [])
   do {

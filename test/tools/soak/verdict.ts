@@ -92,7 +92,8 @@ export function growthOf(samples: readonly Sample[], resource: keyof Usage): num
 
 function excessiveGrowth({ samples }: NodeReport): string[] {
   return RESOURCES.flatMap((resource) => {
-    const [growth, limit] = [growthOf(samples, resource), GROWTH_LIMITS[resource]]
+    const growth = growthOf(samples, resource)
+    const limit = GROWTH_LIMITS[resource]
     if (growth === undefined) return [`too few samples of ${resource} after the warm-up`]
     return growth <= limit ? [] : [`${resource} grew by ${growth.toFixed(1)}, the limit is ${limit}`]
   })

@@ -43,7 +43,8 @@ async function startGroups(context: WorkloadContext): Promise<Finish> {
   const { kafkaBootstrap, weir } = context
   const topic = await createTopic(context, 'events')
   const ledger = new Ledger(3_000)
-  const [sdkCheck, kafkaCheck] = [new LiveCheck(ledger), new LiveCheck(ledger)]
+  const sdkCheck = new LiveCheck(ledger)
+  const kafkaCheck = new LiveCheck(ledger)
   const members = [1, 2].map(() =>
     consume(weir.consumer({ group: 'sdk', topics: [topic], from: 'start' }), (record) => sdkCheck.add(record))
   )
@@ -93,7 +94,8 @@ async function startTransactions(context: WorkloadContext): Promise<Finish> {
   const topic = await createTopic(context, 'transactional')
   const ledger = new Ledger(200)
   const check = new LiveCheck(ledger)
-  let [aborted, abortedVisible] = [0, 0]
+  let aborted = 0
+  let abortedVisible = 0
   const consumer = weir.consumer({ topics: [topic], from: 'start', isolation: 'read_committed' })
   const stopReading = consume(consumer, (record) => {
     if (textOf(record) === ABORTED_VALUE) abortedVisible++

@@ -410,7 +410,8 @@ describe('broker service', () => {
 
     it('AlterPartitions starts a new partition epoch only when it rejects a retry as ineligible', async () => {
       await alone()
-      const [leader, follower] = [await fixture.broker(1), await fixture.broker(2)]
+      const leader = await fixture.broker(1)
+      const follower = await fixture.broker(2)
       const { topicId } = await fixture.create('a', { assignment: [{ brokers: [1, 2] }] })
       await fixture.time.settle()
       const state = () => leader.image.topics.get(topicId)!.partitions[0]!

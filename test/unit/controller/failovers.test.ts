@@ -93,7 +93,8 @@ describe('controllers during failovers', () => {
       const random = seeded(seed)
       const below = (bound: number) => Math.floor(random() * bound)
       const quorum = new Quorum()
-      let [submitted, completed] = [0, 0]
+      let submitted = 0
+      let completed = 0
       /** Sends the command to each controller in turn, like a client that gets no response. */
       const insist = async <C extends Command>(command: C, requestId: string): Promise<ReplyOf<C['kind']>> => {
         for (;;) {

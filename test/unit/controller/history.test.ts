@@ -302,7 +302,8 @@ describe('the metadata history', () => {
       const node = await started()
       await node.run(creation([{ ...newTopic('big'), partitions: 500 }]))
       await node.run({ kind: 'deleteTopics', names: ['big'] })
-      const [timed, replaced] = [new Node(), new Node()]
+      const timed = new Node()
+      const replaced = new Node()
       timed.controller.committed(node.log)
       const stepsBefore = timed.steps
       expect(timed.postponed).to.have.length(1)

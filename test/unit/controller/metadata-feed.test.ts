@@ -176,7 +176,8 @@ describe('metadata feed', () => {
   it('encodes the image once for all readers at the same offset, and again after a change', () => {
     const source = new FeedSource()
     source.topics(5)
-    const [first, second] = [new TestReader(source), new TestReader(source)]
+    const first = new TestReader(source)
+    const second = new TestReader(source)
     first.reader.pump()
     second.reader.pump()
     expect(first.batches[0]!.records[0]).to.equal(second.batches[0]!.records[0])

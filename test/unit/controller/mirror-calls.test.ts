@@ -17,7 +17,8 @@ const REFUSED = fault('POLICY_VIOLATION', 'refused')
 
 /** The controller refuses the topics and ACLs that are named `bad`. */
 function start() {
-  const [time, image] = [new FakeTime(), { offset: 7 }]
+  const time = new FakeTime()
+  const image = { offset: 7 }
   const requests: AlterMirrorRequest[] = []
   const call = (_method: unknown, request: AlterMirrorRequest) => {
     requests.push(request)

@@ -21,7 +21,8 @@ import { failOnInternalError, FakeMetrics } from '../../support/fake-ports.ts'
 import { FakeTime } from '../../support/fake-time.ts'
 
 const NOW_MS = Date.UTC(2027, 0, 1)
-const [OLD, NEW] = ['a'.repeat(32), 'b'.repeat(32)]
+const OLD = 'a'.repeat(32)
+const NEW = 'b'.repeat(32)
 
 /** Returns metadata at feature level 1, with brokers 1 to 3 and a topic `t` that has no in-sync replicas. */
 function imageWith(assignment: readonly (readonly number[])[]): MetadataImage {
@@ -61,7 +62,8 @@ describe('downloading a quorum backup', () => {
     })
 
   it('assembles the pages, and starts over after a failover', async () => {
-    const [first, second] = [controller(), controller()]
+    const first = controller()
+    const second = controller()
     const positions: number[] = []
     const { data } = await downloadBackup(
       (request) => (positions.push(request.position) === 1 ? first : second).page(request),

@@ -100,7 +100,9 @@ describe('raft transport', () => {
   })
 
   it('delivers messages in order to their receivers', async () => {
-    const [a, b, c] = [await side(1), await side(2), await side(3)]
+    const a = await side(1)
+    const b = await side(2)
+    const c = await side(3)
     a.transport.send([1, 2, 3].flatMap((term) => [heartbeat(1, 2, term), heartbeat(1, 3, term + 10)]))
     await time.settle()
     expect(terms(b)).to.deep.equal([1, 2, 3])
@@ -109,7 +111,8 @@ describe('raft transport', () => {
   })
 
   it('reports the time of the last message from each controller', async () => {
-    const [a, b] = [await side(1), await side(2)]
+    const a = await side(1)
+    const b = await side(2)
     expect(b.transport.lastContactMs(1)).to.equal(undefined)
     await time.advance(500)
     a.transport.send([heartbeat(1, 2)])
@@ -185,7 +188,8 @@ describe('raft transport', () => {
     })
 
     it('messages with the id of another node', async () => {
-      const [a, b] = [await side(1), await side(2)]
+      const a = await side(1)
+      const b = await side(2)
       a.transport.send([heartbeat(3, 2, 7), heartbeat(1, 2, 8)])
       await time.settle()
       expect(terms(b)).to.deep.equal([8])
@@ -208,7 +212,8 @@ describe('raft transport', () => {
 
   describe('a broken stream', () => {
     it('is reopened by the next message after a backoff, during which messages are dropped', async () => {
-      const [a, b] = [await side(1), await side(2)]
+      const a = await side(1)
+      const b = await side(2)
       a.transport.send([heartbeat(1, 2, 1)])
       await time.settle()
       network.reset('c1', 'c2')
@@ -277,7 +282,8 @@ describe('raft transport', () => {
       })
 
     it('drops messages until it has drained', async () => {
-      const [a, b] = [await side(1), await side(2)]
+      const a = await side(1)
+      const b = await side(2)
       a.transport.send([heartbeat(1, 2, 1)])
       await time.settle()
       network.cut('c1', 'c2')
@@ -298,7 +304,8 @@ describe('raft transport', () => {
     })
 
     it('is usable again after it has drained', async () => {
-      const [a, b] = [await side(1), await side(2)]
+      const a = await side(1)
+      const b = await side(2)
       a.transport.send([big(2), big(3)])
       a.transport.send([heartbeat(1, 2, 4)])
       expect(a.events).to.deep.equal(['unreachable 2'])
@@ -309,7 +316,8 @@ describe('raft transport', () => {
     })
 
     it('carries a large snapshot in chunks, with heartbeats in between', async () => {
-      const [a, b] = [await side(1), await side(2)]
+      const a = await side(1)
+      const b = await side(2)
       const data = new Uint8Array(8 * 1024 * 1024).map((_, at) => at * 7)
       let waitingMax = 0
       let waiting = 0
@@ -329,7 +337,8 @@ describe('raft transport', () => {
     })
 
     it('splits messages so that no envelope exceeds the size limit', async () => {
-      const [a, b] = [await side(1), await side(2)]
+      const a = await side(1)
+      const b = await side(2)
       network.highWaterBytes = 1e9
       const sizes: number[] = []
       network.onSent = ({ message }) => {
@@ -348,7 +357,8 @@ describe('raft transport', () => {
   })
 
   it('sends nothing after close, and closes the streams from its peers', async () => {
-    const [a, b] = [await side(1), await side(2)]
+    const a = await side(1)
+    const b = await side(2)
     a.transport.send([heartbeat(1, 2, 1)])
     await time.settle()
     b.transport.close()

@@ -37,8 +37,10 @@ export class BackupStatus {
   async describe(): Promise<DescribeBackupResponse> {
     const { archives, config } = this.#deps
     const stoppedRestores = await findStoppedRestores(this.#deps, this.#deps.image())
-    const [image, coordinator] = [this.#deps.image(), this.#coordinator()]
-    const [archive, state] = [currentArchive(image), currentBackup(image)]
+    const image = this.#deps.image()
+    const coordinator = this.#coordinator()
+    const archive = currentArchive(image)
+    const state = currentBackup(image)
     const newest = coordinator === undefined ? state?.newest : coordinator.newest
     const summary = (point: RoundRef | undefined) => (point ? { sequence: point.sequence, timeMs: point.timeMs } : null)
     const oldest = newest && (state?.floor ?? newest)

@@ -185,7 +185,8 @@ export class Uploader {
   #startPass(cut: LocalCut, { bucket, id }: WritableArchive, packs: PackWriter, durationMs: number): UploadPass {
     const { clock, pause } = this.#deps
     const deadlineMs = clock.monotonicMs() + durationMs
-    let [reads, sliceStart] = [0, packs.totalBytes]
+    let reads = 0
+    let sliceStart = packs.totalBytes
     const mayRead = async () => {
       if (++reads % SLICE_READS === 0 || packs.totalBytes - sliceStart >= SLICE_BYTES) {
         sliceStart = packs.totalBytes

@@ -42,13 +42,15 @@ function needsStoredHead({ log }: Partition, { discardedOffset, endOffset }: Tie
 
 /** Resolves with the latest head that the log continues, under a sequence that has never been used. */
 export async function recoverHead(context: TierContext, partition: Partition): Promise<TierHead> {
-  const [image, { index, log, topicId }] = [context.image(), partition]
+  const image = context.image()
+  const { index, log, topicId } = partition
   const published = await context.points.rolledBackHeads(image, topicId, index).catch((error: unknown) => {
     // A leader that needs the old archive has read it before it began to serve. It may have been deleted since.
     if (error instanceof ObjectStoreError && error.code === 'missing') return []
     throw error
   })
-  const [committed, stored] = [finalHead(tierHeadOf(image, topicId, index)), log.tier.head ?? NO_TIER]
+  const committed = finalHead(tierHeadOf(image, topicId, index))
+  const stored = log.tier.head ?? NO_TIER
   const newest = newestOf([committed, stored, ...published.filter((head) => log.tier.contains(head))])
   const sequence = Math.max(recoveredSequence(image), newest.sequence + SEQUENCE_MARGIN)
   const isBackupOnly = newest === NO_TIER && !partition.config['remote.storage.enable']

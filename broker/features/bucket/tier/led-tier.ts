@@ -82,14 +82,17 @@ export class LedTier {
 
   /** The size of the segments that wait for their upload, and how long the oldest has waited. */
   get lag(): { readonly bytes: number; readonly ms: number } {
-    const [due, nowMs] = [this.#due, this.#deps.clock.monotonicMs()]
+    const due = this.#due
+    const nowMs = this.#deps.clock.monotonicMs()
     const sinceMs = this.#dueSinceMs.get(due[0]?.endOffset ?? -1) ?? nowMs
     return { bytes: due.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0), ms: Math.round(nowMs - sinceMs) }
   }
 
   /** Starts an update if one is needed. */
   check(): void {
-    const [due, since, nowMs] = [this.#due, this.#dueSinceMs, this.#deps.clock.monotonicMs()]
+    const due = this.#due
+    const since = this.#dueSinceMs
+    const nowMs = this.#deps.clock.monotonicMs()
     if (due.length + since.size > 0)
       this.#dueSinceMs = new Map(due.map(({ endOffset }) => [endOffset, since.get(endOffset) ?? nowMs]))
     if (this.#isUpdating || this.#checksToSkip-- > 0) return

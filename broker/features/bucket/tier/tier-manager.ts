@@ -69,7 +69,9 @@ export class TierManager {
   }
 
   sample(samples: MetricSamples): void {
-    let [bytes, lagBytes, lagMs] = [0, 0, 0]
+    let bytes = 0
+    let lagBytes = 0
+    let lagMs = 0
     for (const { head, lag } of this.#tiers) {
       bytes += finalHead(head).bytes
       lagBytes += lag.bytes

@@ -46,7 +46,8 @@ export class TierSweeper {
 
   async sweep(tiers: readonly LedTier[]): Promise<void> {
     const { archives, brokerId, points, timers } = this.#deps
-    const [archive, image] = [archives.writable, this.#deps.image()]
+    const archive = archives.writable
+    const image = this.#deps.image()
     const entries = brokersWithBucket(image)[0] === brokerId ? [...image.remote.purgedTiers] : []
     // A metadata restore brings a purged topic back if the inventory of a broker that missed the purge lists it.
     const purged = entries.filter(([topicId]) => isPurged(image, topicId))

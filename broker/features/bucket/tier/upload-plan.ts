@@ -20,11 +20,13 @@ export function dueSegments(
   nowMs: number
 ): DueSegment[] {
   if (!config['remote.storage.enable'] || config['remote.log.copy.disable']) return []
-  const [lagMs, lagBytes] = [copyLag(config, 'ms'), copyLag(config, 'bytes')]
+  const lagMs = copyLag(config, 'ms')
+  const lagBytes = copyLag(config, 'bytes')
   const due: DueSegment[] = []
   let bytesAfter = 0
   for (let index = segments.length - 2; index >= 0 && segments[index]!.nextOffset > from; index--) {
-    const [{ newestMs, sizeBytes }, next] = [segments[index]!, segments[index + 1]!]
+    const { newestMs, sizeBytes } = segments[index]!
+    const next = segments[index + 1]!
     bytesAfter += next.sizeBytes
     // Segments are uploaded in order, so one that is due makes all earlier ones due.
     const isDue =

@@ -157,7 +157,8 @@ export function sidesOf(
 ): Sides {
   const { deadlineMs, manager, names } = inquiry
   const { deps, source } = manager
-  const [mirror, isWhole] = [manager.mirror(), names === undefined]
+  const mirror = manager.mirror()
+  const isWhole = names === undefined
   return { deps, source, mirror, isPlanned: false, topics, groups: report.groups, schemas, isWhole, deadlineMs }
 }
 

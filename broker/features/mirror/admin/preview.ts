@@ -82,7 +82,9 @@ export async function preview(
     problems.push(problem('rejected', text, { needsAction: true }))
   }
   const topics = selected.map(({ name: topic, obstacle, original }) => {
-    const [configs, start, end] = [allSettings.get(topic), starts.get(topic), ends.get(topic)]
+    const configs = allSettings.get(topic)
+    const start = starts.get(topic)
+    const end = ends.get(topic)
     const failed = [configs, start, end].find((result) => result?.ok === false)
     if (obstacle !== undefined) problems.push(obstacle)
     if (failed?.ok === false) problems.push(problemOf('source', failed.fault, topic))
@@ -138,7 +140,8 @@ function localShares(starts: readonly number[], localStarts: readonly number[], 
 function sizeOf({ name, partitions }: SourceTopic, sizes: ReplicaSizes, shares: readonly number[]): number {
   return sum(
     partitions.map(({ leaderId }, index) => {
-      const [bytes, share] = [sizes.get(name)?.get(`${leaderId} ${index}`) ?? -1, shares[index] ?? 1]
+      const bytes = sizes.get(name)?.get(`${leaderId} ${index}`) ?? -1
+      const share = shares[index] ?? 1
       return bytes < 0 || share === 0 ? -1 : Math.round(bytes / share)
     })
   )

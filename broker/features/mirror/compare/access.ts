@@ -105,7 +105,8 @@ function resourcesOf(sides: Sides, source: SourceAcls, here: readonly Acl[]): Re
     isWhole ? [...new Set([...namesIn(type), ...filter.include])].filter((name) => matchesFilter(filter, name)) : []
   const of = (type: ProtectedResource, names: Iterable<string>, isCopied = false) =>
     [...new Set(names)].map((name) => ({ type, name, isCopied }))
-  const [topics, groupNames] = [new Set(copiedTopics(sides)), new Set(groups.map(({ group }) => group))]
+  const topics = new Set(copiedTopics(sides))
+  const groupNames = new Set(groups.map(({ group }) => group))
   const isUnused = (name: string) => !topics.has(name) && !deps.image().topicIdByName.has(name) && !isReservedName(name)
   return [
     ...of('TOPIC', topics, true),

@@ -35,7 +35,8 @@ type Settings = ReadonlyMap<string, string | null>
 /** Rejects with a WeirError if the source is unreachable. */
 export async function readSourceAccess(source: KafkaSource, acls: readonly SourceAcl[]): Promise<SourceAccess> {
   const settings = await readBrokerSettings(source)
-  const [superUsers, isOpen] = [settings?.get('super.users'), settings?.get(DEFAULT_KEY)]
+  const superUsers = settings?.get('super.users')
+  const isOpen = settings?.get(DEFAULT_KEY)
   return {
     superUsers: settings === undefined || superUsers === null ? undefined : parseSuperUsers(superUsers ?? ''),
     allowsIfNoAclFound:

@@ -97,11 +97,13 @@ export class Verdicts {
 
   async compare(type: ProtectedResource, name: string): Promise<Outcome> {
     if (this.#steps > STEPS_MAX) return 'limit'
-    const [source, here] = [this.#indexes.source.matching(type, name), this.#indexes.here.matching(type, name)]
+    const source = this.#indexes.source.matching(type, name)
+    const here = this.#indexes.here.matching(type, name)
     await this.#spend(source.length + here.length)
     if (source.some((acl) => this.#unsupported.has(acl))) return 'unsupported'
     if (source.length === 0 && this.#source.allowsIfNoAclFound === undefined) return 'default'
-    const [sourceKey, hereKey] = [this.#keyOf(source), this.#keyOf(here)]
+    const sourceKey = this.#keyOf(source)
+    const hereKey = this.#keyOf(here)
     if (
       sourceKey === hereKey &&
       source.length > 0 &&
@@ -132,7 +134,8 @@ export class Verdicts {
     const isByDefault = sourceAcls.length + hereAcls.length === 0
     const mismatches = new Map<string, Mismatch>()
     for (const client of this.#clientsOf([...atSource.byPrincipal.keys(), ...atHome.byPrincipal.keys()])) {
-      const [source, here] = [aclsOf(atSource, client.source), aclsOf(atHome, client.here)]
+      const source = aclsOf(atSource, client.source)
+      const here = aclsOf(atHome, client.here)
       const isSuperUser = this.#here.superUsers.has(client.here ?? '')
       const isRenamed = client.source !== client.here || this.#renamedTo.has(client.source)
       const cause = isByDefault && !isSuperUser ? 'default' : isRenamed ? 'certificates' : 'acls'

@@ -53,9 +53,15 @@ export interface FetchedBatches {
 
 /** A response may begin before the requested `offset`, and may end with a part of a batch. Both are left out. */
 export function scanBatches(records: Uint8Array, offset: number, verifiesChecksums = false): FetchedBatches {
-  let [from, at, nextOffset, lastEpoch, hasHoles] = [0, 0, offset, -1, false]
-  let [previousEnd, unconfirmedAt] = [0, -1]
-  let [lastBaseOffset, lastBytes] = [-1, 0]
+  let from = 0
+  let at = 0
+  let nextOffset = offset
+  let lastEpoch = -1
+  let hasHoles = false
+  let previousEnd = 0
+  let unconfirmedAt = -1
+  let lastBaseOffset = -1
+  let lastBytes = 0
   let lastGap: Hole | undefined
   const finish = (text?: string, kind: DefectKind = 'invalid'): FetchedBatches => ({
     bytes: records.subarray(from, at),
@@ -129,7 +135,8 @@ export function compareBatches(copied: Uint8Array, source: Uint8Array): 'same' |
   if ([copied, source].some((batch) => isSubstituteMarker(batch))) return 'unknown'
   const preserved = [baseOffset, lastOffset, producerId, producerEpoch, baseSequence, isControl]
   if (preserved.some((field) => field(copied) !== field(source))) return 'different'
-  const [ours, theirs] = [new RecordWalker(copied, 0), new RecordWalker(source, 0)]
+  const ours = new RecordWalker(copied, 0)
+  const theirs = new RecordWalker(source, 0)
   let result: 'same' | 'unknown' = 'unknown'
   while (ours.next()) {
     while (theirs.offset < ours.offset) if (!theirs.next()) return result

@@ -63,7 +63,8 @@ export class MirrorFetchers implements CopyProgress {
 
 function sample(samples: MetricSamples, mirror: string, fetcher: MirrorFetcher): void {
   const counts = { connecting: 0, copying: 0, retrying: 0, paused: 0, stopped: 0 }
-  let [lagOffsets, longestLagMs] = [0, 0]
+  let lagOffsets = 0
+  let longestLagMs = 0
   for (const { highWatermark, lagMs, sourceEndOffset, state } of fetcher.progress()) {
     counts[state]++
     lagOffsets += Math.max(sourceEndOffset - highWatermark, 0)

@@ -40,7 +40,8 @@ export async function readCopiedEnds(
   const used = new Map<string, UsedPartition>()
   for (const one of offsets) {
     const { offset, partition, topic } = one
-    const [{ id, mirror }, original] = [copies.get(topic)!, topics.get(topic)]
+    const { id, mirror } = copies.get(topic)!
+    const original = topics.get(topic)
     if (original?.errorCode !== 0 || !['', original.topicId].includes(mirror!.sourceTopicId)) continue
     const sourceLeader = original.partitions[partition]?.leaderId ?? -1
     const entry = getOrCreate(used, keyOf(one), () => ({

@@ -83,7 +83,9 @@ export class GroupCopier {
   }
 
   async #run(source: KafkaSource, { signal, topics }: GroupCopyOptions): Promise<GroupReport> {
-    const [image, mirror, managerEpoch] = [this.#deps.image(), this.#name, this.#managerEpoch]
+    const image = this.#deps.image()
+    const mirror = this.#name
+    const managerEpoch = this.#managerEpoch
     const copies = mirroredTopics(image, mirror).filter(
       (topic) => topic.mirror.state === 'copying' && topics?.has(topic.name) !== false
     )
@@ -212,7 +214,8 @@ export class GroupCopier {
     })
     const jobProblems = await this.#jobs.copy(round, groups[0]!.brokerId, withJobs)
     const reports = plans.map((plan, at) => {
-      const [outcome, copied] = [outcomes[at]!, settingResults[at]]
+      const outcome = outcomes[at]!
+      const copied = settingResults[at]
       if (!outcome.ok) return failureOf(plan, outcome.fault, plan.read)
       if (copied?.ok === false) return failureOf(plan, copied.fault, plan.read)
       const moved = new Set(outcome.value.movedTopicIds)

@@ -71,7 +71,8 @@ export function failureOf(
 }
 
 function problemOf(one: SourceOffset, ends: CopiedEnds): Pick<GroupProgress, 'state' | 'reason'> | undefined {
-  const [end, name] = [ends(one), `${one.topic}-${one.partition}`]
+  const end = ends(one)
+  const name = `${one.topic}-${one.partition}`
   if (one.errorCode === ErrorCode.UNSTABLE_OFFSET_COMMIT)
     return { state: 'behind', reason: `the offset of ${name} is in an open transaction` }
   if (one.errorCode !== 0)

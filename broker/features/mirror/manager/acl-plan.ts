@@ -48,7 +48,8 @@ export function aclScopeOf(
   { isWeir }: SourceAcls,
   names: CopiedNames
 ): AclScope {
-  const [image, { mayCopyAllAcls, name, promotedNames }] = [currentImage(), mirror]
+  const image = currentImage()
+  const { mayCopyAllAcls, name, promotedNames } = mirror
   const own = [...image.topics.values()]
     .filter((topic) => !isInternalTopic(image, topic.name) && !(topic.mirror?.name === name && isMirrored(topic)))
     .map((topic) => topic.name)

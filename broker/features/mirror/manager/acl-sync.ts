@@ -35,7 +35,8 @@ export class AclSync {
     const { deps } = managed
     const source = await readAcls(deps, managed.source)
     if (source === undefined) return { problems: [], warnings: [NO_AUTHORIZER] }
-    const [image, mirror] = [deps.image(), managed.mirror()]
+    const image = deps.image()
+    const mirror = managed.mirror()
     const { manager, name, promotedNames } = mirror
     const copies = new Set(mirroredTopics(image, name).map((topic) => topic.name))
     const names = {

@@ -42,7 +42,8 @@ export async function findHidden(
 ): Promise<MirrorProblem[]> {
   const isUnlisted = (name: string) => !catalog.topics.has(name) && isWanted(mirror, name)
   const stored = [...replicas.keys()].filter(isUnlisted).sort().slice(0, NAMES_MAX)
-  const [topicSamples, groupSamples] = [samplesOf(mirror.settings.topics), samplesOf(mirror.settings.groups)]
+  const topicSamples = samplesOf(mirror.settings.topics)
+  const groupSamples = samplesOf(mirror.settings.groups)
   const [topics, groups] = await Promise.all([
     resultOf(source.metadata([...stored, ...topicSamples.keys()].filter(isUnlisted))),
     resultOf(

@@ -108,7 +108,10 @@ export class MirrorManager implements ManagedMirror {
 
   /** Resolves with warnings about the topics and groups that the source hides. */
   findHidden(): Promise<MirrorProblem[]> {
-    const [{ source }, { catalog }, mirror, atMs] = [this, this.topics, this.mirror(), this.deps.clock.monotonicMs()]
+    const { source } = this
+    const { catalog } = this.topics
+    const mirror = this.mirror()
+    const atMs = this.deps.clock.monotonicMs()
     if (catalog === undefined) return Promise.resolve([])
     if (this.#hidden === undefined || atMs - this.#hidden.atMs >= HIDDEN_INTERVAL_MS) {
       const warnings = readReplicaSizes(source, catalog).then((sizes) => findHidden(source, mirror, catalog, sizes))

@@ -22,7 +22,8 @@ export async function askSeveral<T>(
   const start = random.below(ids.length)
   const required = Math.min(RESPONSES_MIN, ids.length)
   const responses: T[] = []
-  const [enough, late] = [deferred<void>(), deferred<void>()]
+  const enough = deferred<void>()
+  const late = deferred<void>()
   const reads = [...ids.slice(start), ...ids.slice(0, start)].slice(0, BROKERS_ASKED).map(async (id) => {
     if (responses.push(await read(id)) === required) enough.resolve()
   })

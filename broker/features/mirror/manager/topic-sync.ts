@@ -102,7 +102,8 @@ export class TopicSync {
     const changes: TopicChange[] = []
     const problems: MirrorProblem[] = []
     for (const { copy, name, topicId } of due) {
-      const [settings, starts] = [allSettings.get(name)!, allStarts.get(name)]
+      const settings = allSettings.get(name)!
+      const starts = allStarts.get(name)
       if (!settings.ok) problems.push(problemOf('source', settings.fault, name))
       else if (starts?.ok === false) problems.push(problemOf('source', starts.fault, name))
       else {
@@ -127,7 +128,8 @@ export class TopicSync {
 
   async #stopLost(selected: readonly SelectedTopic[]): Promise<void> {
     const { calls, clock } = this.#managed.deps
-    const [nowMs, earlier] = [clock.monotonicMs(), this.#lostSinceMs]
+    const nowMs = clock.monotonicMs()
+    const earlier = this.#lostSinceMs
     this.#lostSinceMs = new Map()
     const topics: TopicStop[] = []
     for (const { copy, loss } of selected) {

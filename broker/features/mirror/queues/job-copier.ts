@@ -190,7 +190,8 @@ export class JobCopier {
   ): Promise<StateChange | 'behind' | 'current'> {
     const { group, partition, topic, topicId } = one
     const { sourceTopicId, startOffsets } = step.topics.get(topic)!.mirror!
-    const [source, local] = [valueOf(readSource), valueOf(readLocal)]
+    const source = valueOf(readSource)
+    const local = valueOf(readLocal)
     if (source.topicId !== sourceTopicId) throw weirError('UNKNOWN_TOPIC_ID', 'the source has re-created the topic')
     this.#keepSnapshot(one, source)
     one.local = local

@@ -26,7 +26,8 @@ type Ranges = readonly OffsetRange[]
 
 /** Compares the jobs before `end`. Throws a WeirError if a page is invalid. */
 export function compareJobs(source: Snapshot, local: Snapshot, end: number): JobDifferences {
-  const [there, here] = [jobsOf(source, end, local), jobsOf(local, end, source)]
+  const there = jobsOf(source, end, local)
+  const here = jobsOf(local, end, source)
   return {
     repeated: totalSize(without(here.unfinished, there.unfinished)),
     skipped: totalSize(without(there.unfinished, here.unfinished)),

@@ -54,7 +54,8 @@ export async function storeStates(
     const opened = await send(some.map((change) => updateOf(change, 0)))
     if (some.some(({ baseDigest }, index) => valueOf(exportState(opened[index]!.state)).digest !== baseDigest))
       throw new WeirError(OVERTAKEN)
-    let [batch, bytes] = [[] as ShareStateUpdate[], 0]
+    let batch = [] as ShareStateUpdate[]
+    let bytes = 0
     for (const change of some) {
       const parts = change.pages.length === 0 ? [[]] : splitPages(change.pages, group)
       for (const [index, pages] of parts.entries()) {

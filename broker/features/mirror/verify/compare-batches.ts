@@ -87,11 +87,13 @@ async function compareRecords(
   { isCompacted, onUnmatched }: ComparedRange,
   counts: BatchComparison
 ): Promise<VerifiedPage['difference']> {
-  let [original, copied] = [source.next().value, copy.next().value]
+  let original = source.next().value
+  let copied = copy.next().value
   for (let step = 1; original !== undefined || copied !== undefined; step++) {
     if (step % RECORDS_PER_TURN === 0) await yieldToEventLoop(timers)
     const offset = Math.min(original?.record.offset ?? Infinity, copied?.record.offset ?? Infinity)
-    const [isInSource, isInCopy] = [original?.record.offset === offset, copied?.record.offset === offset]
+    const isInSource = original?.record.offset === offset
+    const isInCopy = copied?.record.offset === offset
     if (isInSource && isInCopy) {
       const field = differingField(original!, copied!)
       if (field !== undefined) return { offset, reason: `the records differ in their ${field}` }

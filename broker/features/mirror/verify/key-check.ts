@@ -89,7 +89,8 @@ export class KeyCheck {
   }
 
   async #scan(partition: ComparedPartition, side: Side): Promise<void> {
-    const [reader, scan] = [partition[side], this.#scans[side]]
+    const reader = partition[side]
+    const scan = this.#scans[side]
     const [startOffset, logEnd] = await Promise.all([reader.startOffset(), reader.endOffset()])
     const offset = Math.max(scan.offset, startOffset)
     if (offset >= Math.min(this.#endOffset, logEnd)) scan.endOffset = Math.min(scan.endOffset, logEnd)
@@ -149,7 +150,8 @@ export class KeyCheck {
     for (const states of copy.open.values()) for (const key of states.keys()) this.#keys.delete(key)
     for (const producerId of source.open.keys()) commit(source, producerId)
     for (const key of this.#keys) {
-      const [original, copied] = [source.keys.get(key) ?? ABSENT, copy.keys.get(key) ?? ABSENT]
+      const original = source.keys.get(key) ?? ABSENT
+      const copied = copy.keys.get(key) ?? ABSENT
       const [newer, older] = original.offset > copied.offset ? [original, copied] : [copied, original]
       const isDeleted = [newer, older].every(({ isLive, offset }) => !isLive || offset < startOffset)
       if (newer.offset === older.offset || older.isRewritten || isDeleted) continue

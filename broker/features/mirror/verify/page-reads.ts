@@ -29,7 +29,8 @@ interface SourceReader extends PageReader {
 const PAGE_BYTES = 4 * 1024 * 1024
 const PAGE_BYTES_MIN = 16 * 1024
 const CALLER = { principal: NODE, timeoutMs: 10_000 }
-const [LATEST, EARLIEST] = [-1, -2]
+const LATEST = -1
+const EARLIEST = -2
 const FORM_BATCHES = 1
 const READ_UNCOMMITTED = 0
 const TOPIC_RESOURCE = 2

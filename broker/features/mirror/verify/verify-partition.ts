@@ -41,7 +41,8 @@ export async function verifyPartition(
 }
 
 async function attempt(deps: VerifyDependencies, cluster: KafkaSource, request: VerifyRequest): Promise<VerifiedPage> {
-  const [image, { endOffset, offset, partition }] = [deps.image(), request]
+  const image = deps.image()
+  const { endOffset, offset, partition } = request
   const topic = topicByName(image, request.topic)
   if (topic?.mirror === undefined || topic.partitions[partition] === undefined) {
     throw weirError('INVALID_REQUEST', `${request.topic.slice(0, 249)}-${partition} is not a mirrored partition`)

@@ -76,7 +76,8 @@ export class LetterScan {
   async #forgetCountedLetters(): Promise<void> {
     const { groupId: group, partitions } = this.#queue
     const shares = partitions.flatMap((one) => {
-      const [{ partition, topic, topicId }, forgotten] = [one, countUnindexed(one)]
+      const { partition, topic, topicId } = one
+      const forgotten = countUnindexed(one)
       return forgotten > 0 ? [{ topic, topicId, partition, group, offsets: [], copies: [], forgotten }] : []
     })
     // After an error, the next redrive corrects the count.

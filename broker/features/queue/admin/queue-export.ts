@@ -97,7 +97,8 @@ async function exportPartition(
   const failure = (error: Fault) => ({ ...NOTHING, status: statusOf(error) })
   const found = findTopicId(deps, known, principal)
   if (!found.ok) return failure(found.fault)
-  const [topicId, { partition }] = [found.value, known]
+  const topicId = found.value
+  const { partition } = known
   const read = await deps.groups.exportShareStates(known.group, principal, (states, isCopy): ExportedQueueState => {
     const record = states.get(topicId, partition)
     const state = exportState(record?.state ?? NO_STATE)

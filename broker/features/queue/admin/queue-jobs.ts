@@ -70,7 +70,9 @@ export async function listJobs(
   request: ListJobsRequest,
   { principal, timeoutMs }: BrokerCaller
 ): Promise<ListJobsResponse> {
-  const [group, from, limit] = [request.group, request.from ?? START, request.limit || JOBS_PER_PAGE]
+  const group = request.group
+  const from = request.from ?? START
+  const limit = request.limit || JOBS_PER_PAGE
   throwIf(deps.access.authorize(principal, actionOf('Queues/ListJobs'), group))
   const state = checkJobQuery(request.state, limit)
   // The counts, the series of calls and the last call each get a share of the timeout.

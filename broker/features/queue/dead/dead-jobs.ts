@@ -158,7 +158,8 @@ export class DeadJobs {
   }
 
   get isFull(): boolean {
-    const [own, all] = [this.#dead.bytes, this.#deps.letters.indexMemory.bytes]
+    const own = this.#dead.bytes
+    const all = this.#deps.letters.indexMemory.bytes
     return own >= PARTITION_BYTES_MAX || (own >= PARTITION_BYTES_MIN && all >= BROKER_BYTES_MAX)
   }
 
@@ -258,7 +259,8 @@ export class DeadJobs {
     // Only a read shows which records compaction has removed.
     const end = failed.offset < owner.logStartOffset() ? owner.logStartOffset() : Infinity
     for (let from = 0; ; await yieldToEventLoop(owner.boundary)) {
-      const [states, offsets] = [owner.states(), this.redriven.offsetsFrom(from, STEP_JOBS).filter((one) => one < end)]
+      const states = owner.states()
+      const offsets = this.redriven.offsetsFrom(from, STEP_JOBS).filter((one) => one < end)
       if (states === undefined || offsets.length === 0) return
       const entries = offsets
         .filter((offset) => this.#isUnfinished(offset) && states.lockedAt(offset) === undefined)
@@ -342,7 +344,8 @@ export class DeadJobs {
     )
     const offsets = before(wanted, offline).map(({ offset }) => offset)
     const count = this.#requeue(offsets, due)
-    const [waiting, handled] = [wanted[count], before(entries, wanted[count])]
+    const waiting = wanted[count]
+    const handled = before(entries, wanted[count])
     const deleted = handled.filter((entry) => this.#isDeleted(entry, due))
     assert(handled.length === count + deleted.length, 'a redrive must requeue or report every job that it removes')
     for (const { offset } of deleted) this.#remove(offset)
@@ -434,7 +437,8 @@ export class DeadJobs {
    * topic is how its owner discards jobs. A job whose letter was internal stays for as long as its record does.
    */
   async expire(): Promise<number> {
-    const [{ letters }, owner] = [this.#deps, this.#owner]
+    const { letters } = this.#deps
+    const owner = this.#owner
     if (owner.states() === undefined) return 0
     let expired = 0
     await this.#spilled.refresh((records) => {

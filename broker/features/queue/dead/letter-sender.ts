@@ -69,7 +69,8 @@ export class LetterSender {
       letters.map((letter) => this.#encode(letter)),
       clock.wallMs()
     )
-    const [fits, half] = [batch.length <= bytesMax, letters.length >> 1]
+    const fits = batch.length <= bytesMax
+    const half = letters.length >> 1
     try {
       if (fits || half === 0) {
         const first = await topics.append(target, fits ? batch : await topics.recompress(batch, 'gzip'))

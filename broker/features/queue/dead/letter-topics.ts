@@ -139,7 +139,8 @@ export class LetterTopics {
   }
 
   #target({ id: topicId, name: topic, partitions }: TopicImage, index: number): LetterTarget {
-    const [image, partition] = [this.#deps.image(), index % partitions.length]
+    const image = this.#deps.image()
+    const partition = index % partitions.length
     const { leader } = this.#locate({ topicId, partition })
     const layers = topicLayers(
       isInternalTopic(image, topic),
@@ -153,7 +154,8 @@ export class LetterTopics {
 
   #locate({ partition, topicId }: PartitionId) {
     const found = this.#deps.image().topics.get(topicId)
-    const [topic, state] = [found?.name ?? topicId, found?.partitions[partition]]
+    const topic = found?.name ?? topicId
+    const state = found?.partitions[partition]
     if (state !== undefined && state.leader >= 0) return { topic, ...state }
     throw weirError('LEADER_NOT_AVAILABLE', `${topic}-${partition} has no leader`, 'retry')
   }

@@ -50,13 +50,15 @@ export class SpilledIndex {
 
   /** Writes a chunk, and resolves with a function that adds it. Rejects with a WeirError. */
   async write(entries: readonly IndexEntry[], nowMs: number): Promise<() => void> {
-    const [letters, page] = [this.#letters, this.#nextPage++]
+    const letters = this.#letters
+    const page = this.#nextPage++
     const target = await letters.internalTarget(this.#source)
     const record = { ...NO_CONTENT, key: this.#keyOf(page), value: Buffer.from(JSON.stringify(entries)) }
     const offset = await letters.append(target, await letters.recompress(batchOf([record], nowMs), 'gzip'))
     const position = { topicId: target.topicId, partition: target.partition, offset }
     const endOffset = Math.max(...entries.map((entry) => entry.offset)) + 1
-    const [offsets, bounds] = [packOffsets(entries), { from: 0, startOffset: 0, endOffset }]
+    const offsets = packOffsets(entries)
+    const bounds = { from: 0, startOffset: 0, endOffset }
     return () => this.#resize({ page, position, offsets, ...bounds, size: 0, isExact: true }, entries.length)
   }
 
@@ -105,8 +107,11 @@ export class SpilledIndex {
   loadPage(page: number, bytes: Uint8Array): Fault | undefined {
     const reader = new ByteReader(bytes)
     const position = { topicId: reader.string(), partition: reader.varlong(), offset: reader.varlong() }
-    const [from, endOffset, size] = [reader.varlong(), reader.varlong(), reader.varlong()]
-    const [isExact, startOffset] = [reader.varlong() === 1, reader.varlong()]
+    const from = reader.varlong()
+    const endOffset = reader.varlong()
+    const size = reader.varlong()
+    const isExact = reader.varlong() === 1
+    const startOffset = reader.varlong()
     const offsets = new Uint8Array(bytes.subarray(bytes.length - reader.remaining))
     this.#chunks.set(page, { page, position, offsets, from, startOffset, endOffset, size, isExact })
     this.bytes += offsets.length
@@ -175,7 +180,7 @@ function deadIn({ endOffset, from, startOffset }: Chunk, entries: readonly Index
 /** Encodes each run of consecutive offsets as its distance from the previous run, and its length. */
 function packOffsets(entries: readonly IndexEntry[]): Uint8Array {
   const to = new ByteWriter()
-  for (let [index, end] = [0, 0]; index < entries.length; ) {
+  for (let index = 0, end = 0; index < entries.length; ) {
     const first = entries[index]!.offset
     to.varlong(first - end)
     for (end = first; entries[index]?.offset === end; index++) end++
@@ -186,7 +191,8 @@ function packOffsets(entries: readonly IndexEntry[]): Uint8Array {
 
 /** Returns the entries of a chunk that has been deleted, like the letters before it. */
 function withoutCopies({ offsets, position: letter }: Chunk): readonly IndexEntry[] {
-  const [from, entries] = [new ByteReader(offsets), [] as IndexEntry[]]
+  const from = new ByteReader(offsets)
+  const entries = [] as IndexEntry[]
   for (let offset = 0; from.remaining > 0 && from.fault === undefined; ) {
     offset += from.varlong()
     for (let left = Math.min(from.uvarint(), CHUNK_ENTRIES); left > 0; left--)

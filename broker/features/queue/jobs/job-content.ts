@@ -40,7 +40,8 @@ export function contentOf(record: RecordWalker, bytesMax: number): JobContent {
   const cursor = record.headerCursor()
   const headers: Header[] = []
   for (let room = bytesMax; headers.length < Math.min(headerCount, HEADERS_MAX); ) {
-    const [name, bytes] = [cursor.nullableBytes('a header key') ?? [], cursor.nullableBytes('a header value')]
+    const name = cursor.nullableBytes('a header key') ?? []
+    const bytes = cursor.nullableBytes('a header value')
     // Decoding replaces an invalid byte with three bytes.
     room -= 3 * name.length + (bytes?.length ?? 0)
     if (room < 0) break

@@ -75,7 +75,9 @@ function parseBatches(batches: readonly Batch[], isRenewAck: boolean): Result<Ac
     }
     if (firstOffset === previousLast) repeated = firstOffset
     for (const [index, code] of codes.entries()) {
-      const [first, type, previous] = [firstOffset + index, TYPES[code]!, acks.at(-1)]
+      const first = firstOffset + index
+      const type = TYPES[code]!
+      const previous = acks.at(-1)
       const last = codes.length === 1 ? lastOffset : first
       if (previous?.type === type && previous.last === first - 1) previous.last = last
       else acks.push({ first, last, type })

@@ -131,7 +131,8 @@ function findMember(
   if (groupId === null) return err('INVALID_REQUEST', 'the group id must not be null')
   const denied = deps.access.authorize(principal, actionOf('Queues/Work'), groupId)
   if (denied !== undefined) return errFrom(denied)
-  const [bytes, length] = [Buffer.byteLength(groupId), memberId?.length ?? 0]
+  const bytes = Buffer.byteLength(groupId)
+  const length = memberId?.length ?? 0
   if (bytes > GROUP_ID_BYTES_MAX) {
     return err('INVALID_REQUEST', `invalid group id length of ${bytes} bytes: expected 1 to ${GROUP_ID_BYTES_MAX}`)
   }
@@ -196,7 +197,8 @@ async function acknowledgeAll(
 function fetchOutcomes({ partitions }: ShareSession, { acquisitions, faults }: ShareFetch): Map<string, Outcome> {
   const outcomes = new Map<string, Outcome>()
   for (const [key, entry] of partitions) {
-    const [acquisition, fault] = [acquisitions.get(entry), faults.get(entry)]
+    const acquisition = acquisitions.get(entry)
+    const fault = faults.get(entry)
     if (acquisition === undefined && fault === undefined && entry.sentCode === 0) continue
     entry.sentCode = fault?.code ?? 0
     const { partition, topicId } = entry

@@ -51,7 +51,8 @@ export class ShareFetch implements PendingFetch {
    * is over its quota or the wait is over. It does not wait for `minBytes`, because the locks would be running.
    */
   async run(limits: ShareFetchLimits, acknowledged: Promise<unknown>): Promise<void> {
-    const [session, { signal }] = [this.#session, this.#client]
+    const session = this.#session
+    const { signal } = this.#client
     const cancel = () => this.cancel()
     session.pending?.cancel()
     session.pending = this
@@ -121,7 +122,8 @@ export class ShareFetch implements PendingFetch {
   }
 
   #isThrottled(): boolean {
-    const [{ clock, quotas }, client] = [this.#deps, this.#client]
+    const { clock, quotas } = this.#deps
+    const client = this.#client
     const isThrottled = quotas.delayMs(client, 'consumer_byte_rate', client.throttledSinceMs) > 0
     client.throttledSinceMs = isThrottled ? (client.throttledSinceMs ?? clock.monotonicMs()) : undefined
     return isThrottled
@@ -134,7 +136,8 @@ export class ShareFetch implements PendingFetch {
 
   /** Tries each ready partition once. Returns true if one of them stopped before it had examined all of its records. */
   async #acquire({ batchSize, isStrict, ...limits }: ShareFetchLimits): Promise<boolean> {
-    const [session, client] = [this.#session, this.#client]
+    const session = this.#session
+    const client = this.#client
     const { consumer, ready } = session
     // Permissions, leaders and group settings can change without a notification from the partition.
     const { offset } = this.#deps.image()

@@ -15,7 +15,8 @@ export class ClockSteps {
 
   /** Returns the step since the last call, if any. A correction undoes earlier steps, at least in part. */
   check({ monotonicMs, wallMs }: Instant): { readonly stepMs: number; readonly isCorrection: boolean } | undefined {
-    const [before, after] = [this.#lastMs, wallMs - monotonicMs]
+    const before = this.#lastMs
+    const after = wallMs - monotonicMs
     this.#lastMs = after
     if (Math.abs(after - before) < STEP_MS_MIN) return undefined
     const isCorrection = Math.abs(after - this.#firstMs) < Math.abs(before - this.#firstMs)

@@ -48,7 +48,8 @@ export class HashTable<Value> {
   }
 
   #resize(capacity: number): void {
-    const [hashes, values] = [this.#hashes, this.#values]
+    const hashes = this.#hashes
+    const values = this.#values
     this.#hashes = new Float64Array(capacity)
     this.#values = emptyValues(capacity)
     this.#size = 0

@@ -55,7 +55,10 @@ const FORMAT_VERSION = 0
 
 // A record takes four numbers. The last one packs its wait (2 bits), its turn (2 bits), whether it is backlog (1 bit)
 // and the index of its history.
-const [DUE, KEY, FLAGS, STRIDE] = [1, 2, 3, 4]
+const DUE = 1
+const KEY = 2
+const FLAGS = 3
+const STRIDE = 4
 const BACKLOG_BIT = 16
 const HAS_KEY_BIT = 4
 
@@ -159,7 +162,8 @@ export class ParkedPage {
 
   /** Returns the earliest due time on each clock among the selected records. It stops at one that is always due. */
   earliest(isIncluded: (index: number) => boolean): Instant {
-    let [wallMs, monotonicMs] = [Infinity, Infinity]
+    let wallMs = Infinity
+    let monotonicMs = Infinity
     for (let index = 0; index < this.size && wallMs > 0; index++) {
       if (!isIncluded(index)) continue
       const dueMs = this.#cells[index * STRIDE + DUE]!
@@ -172,7 +176,9 @@ export class ParkedPage {
   counts(now: Instant): Readonly<ParkedCounts> {
     const known = this.#counted
     if (known !== undefined && now.wallMs >= known.at.wallMs && !hasPassed(known.until, now)) return known.counts
-    let [scheduled, retrying, blocked] = [0, 0, 0]
+    let scheduled = 0
+    let retrying = 0
+    let blocked = 0
     const until = this.earliest((index) => {
       const state = this.stateAt(index, now)
       if (state === 'scheduled') scheduled++
@@ -189,7 +195,8 @@ export class ParkedPage {
   encode(now: Instant): Uint8Array {
     const to = new ByteWriter(16 + 12 * this.size + this.historySize)
     const written = [NO_HISTORY]
-    let [previousOffset, previousMs] = [-1, 0]
+    let previousOffset = -1
+    let previousMs = 0
     to.int8(FORMAT_VERSION)
     for (let index = 0; index < this.size; index++) {
       const { dueMs, history, keyHash, offset, wait } = this.recordAt(index)
@@ -211,12 +218,16 @@ export class ParkedPage {
   }
 
   static decode(number: number, bytes: Uint8Array, now: Instant): Result<ParkedPage> {
-    const [page, from, histories] = [new ParkedPage(number), new ByteReader(bytes), [NO_HISTORY]]
+    const page = new ParkedPage(number)
+    const from = new ByteReader(bytes)
+    const histories = [NO_HISTORY]
     const version = from.int8()
     if (version !== FORMAT_VERSION) from.fail(`unknown format version ${version}`)
-    let [offset, unixMs] = [-1, 0]
+    let offset = -1
+    let unixMs = 0
     do {
-      const [step, flags] = [from.varlong(), from.uvarint()]
+      const step = from.varlong()
+      const flags = from.uvarint()
       const wait = (flags & 3) as Wait
       offset += step
       if (wait !== Wait.none) unixMs += from.varlong()

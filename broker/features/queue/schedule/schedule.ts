@@ -197,7 +197,8 @@ export class Schedule<Holder> {
 
   /** The offset before which available records may be acquired. */
   get deliverableEnd(): number {
-    const [settings, { indexedEnd, states }] = [this.#owner.settings(), this.#parking]
+    const settings = this.#owner.settings()
+    const { indexedEnd, states } = this.#parking
     if (this.#isOutdated(settings)) return 0
     return Math.min(this.#owner.readableEnd(), indexedEnd, this.#scans(settings) ? states.endOffset : Infinity)
   }
@@ -231,7 +232,8 @@ export class Schedule<Holder> {
   async prepare(rules: Eligibility<Holder>, maxRecords: number): Promise<void> {
     // Even an acquisition of no records reports whether there are any.
     const demand = Math.max(maxRecords, 1)
-    const [settings, parking] = [this.#owner.settings(), this.#parking]
+    const settings = this.#owner.settings()
+    const parking = this.#parking
     const { states } = parking
     this.#hasBeenUsed = true
     if (this.#isOutdated(settings)) this.settle()
@@ -364,7 +366,8 @@ export class Schedule<Holder> {
   }
 
   async #scan(demand: number): Promise<boolean> {
-    const [owner, parking] = [this.#owner, this.#parking]
+    const owner = this.#owner
+    const parking = this.#parking
     const { states } = parking
     if (this.#isOutdated(owner.settings())) owner.onChanged(false)
     const { first: from, last } = this.#toScan
@@ -386,7 +389,8 @@ export class Schedule<Holder> {
       for (const run of states.within(current)) run.isFinished = true
       states.commit()
     }
-    const [admission, now] = [this.#admission(owner.settings(), demand), this.#now()]
+    const admission = this.#admission(owner.settings(), demand)
+    const now = this.#now()
     this.#stoppedAt = records.find((record) => !admission.add(record))
     const end = this.#stoppedAt?.offset ?? nextOffset
     if (isRescan) states.insertUnscanned({ first: end, last })
@@ -410,7 +414,8 @@ export class Schedule<Holder> {
   }
 
   async #readKeys(): Promise<boolean> {
-    const [owner, parking] = [this.#owner, this.#parking]
+    const owner = this.#owner
+    const parking = this.#parking
     const offsets = parking.indexKeys()
     this.settle()
     let index = 0
@@ -518,7 +523,8 @@ export class Schedule<Holder> {
   }
 
   #fullness({ maxWaitingRecords }: ShareGroupSettings): number {
-    const [{ size }, memory] = [this.#parked, this.#deps.parkedMemory]
+    const { size } = this.#parked
+    const memory = this.#deps.parkedMemory
     this.#reportMemory()
     return Math.max(size / maxWaitingRecords, size < GUARANTEED_RECORDS ? 0 : memory.usedBytes / memory.maxBytes())
   }

@@ -70,7 +70,8 @@ export class JobAcquirer {
   #isClosed = false
 
   constructor(deps: JobDependencies, holder: JobHolder, owner: AcquirerOwner) {
-    const [{ boundary }, { open }] = [holder, owner]
+    const { boundary } = holder
+    const { open } = owner
     this.#deps = deps
     this.#boundary = boundary
     this.#holder = holder

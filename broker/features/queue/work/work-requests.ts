@@ -51,7 +51,8 @@ function checkClaims({ claims, memberId, streamNumber, topics }: WorkOpen): Faul
   if (claims.length > 0 && (streamNumber === undefined || memberId === '')) {
     return invalid('`claims` requires `stream_number` and `member_id`')
   }
-  const [ids, known] = [new Set<number>(), new Set(topics)]
+  const ids = new Set<number>()
+  const known = new Set(topics)
   return (
     checkRange('stream_number', streamNumber ?? 1, 1, 2 ** 31 - 1) ??
     checkRange('the number of claims', claims.length, 0, CLAIMS_MAX) ??

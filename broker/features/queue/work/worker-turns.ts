@@ -122,7 +122,8 @@ export class WorkerTurn {
   }
 
   #shareOf(available: number, slots: number, rivals: readonly WorkerTurn[]): number {
-    let [low, high] = [0, Math.min(slots, available)]
+    let low = 0
+    let high = Math.min(slots, available)
     while (low < high) {
       const taken = (low + high) >> 1
       if (rivals.reduce((sum, rival) => sum + rival.#jobsBefore(this, taken), taken) < available) low = taken + 1

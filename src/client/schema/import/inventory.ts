@@ -60,7 +60,8 @@ export async function readInventory(run: CopyRun, registry: SchemaRegistry): Pro
   let chars = 0
   const add = (found: SchemaVersion, isDeleted: boolean) => {
     const { guid, id, ruleSet, subject, unsupported = [], version } = found
-    const [key, references] = [keyOf(found), found.references.map(keyOf)]
+    const key = keyOf(found)
+    const references = found.references.map(keyOf)
     if (!inventory.has(key)) chars += key.length + references.join().length
     if (chars > KEY_CHARS_MAX) throw tooLarge(`${KEY_CHARS_MAX} characters in subject names and references`)
     if (inventory.size > VERSIONS_MAX) throw tooLarge(`${VERSIONS_MAX} versions`)

@@ -44,7 +44,8 @@ export class DirectoryStore implements StoreCalls {
 
   put({ key, bytes }: PutRequest, _signal?: AbortSignal, onProgress = noop): void {
     checkedSize(bytes.length)
-    const [path, upload] = [this.#pathOf(key), join(this.#root, UPLOADS, randomUUID())]
+    const path = this.#pathOf(key)
+    const upload = join(this.#root, UPLOADS, randomUUID())
     withStoreErrors(() => {
       const created = mkdirSync(dirname(upload), { recursive: true, mode: DIRECTORY_MODE })
       this.#removeAbandoned(dirname(upload))

@@ -53,7 +53,8 @@ export async function canDetachPages(calls: SystemCalls, dir: string): Promise<b
   const pipe = Int32Array.of(-1, -1)
   try {
     fs.unlinkSync(path)
-    const [sent, received] = [Buffer.alloc(BLOCK_BYTES, 1), Buffer.alloc(BLOCK_BYTES)]
+    const sent = Buffer.alloc(BLOCK_BYTES, 1)
+    const received = Buffer.alloc(BLOCK_BYTES)
     fs.writeSync(fd, sent)
     calls.pipe2(pipe, O_CLOEXEC | O_NONBLOCK)
     sendFile(pipe[1]!, fd, 0, BLOCK_BYTES)

@@ -82,7 +82,8 @@ export function decompressLz4(frame: Uint8Array): Uint8Array {
 
 /** Verifies the frame descriptor, and returns its flags. */
 function readDescriptor(input: InputBuffer, contentBytes: number): number {
-  const [flags, sizeCode] = [input.byte(), input.byte()]
+  const flags = input.byte()
+  const sizeCode = input.byte()
   if ((((flags << 8) | sizeCode) & RESERVED_BITS) !== 0) throw new Error('the LZ4 frame has reserved bits set')
   const size = input.take((flags & CONTENT_SIZE_BIT) === 0 ? 0 : 8)
   const checksum = (xxHash32(Uint8Array.of(flags, sizeCode, ...size)) >>> 8) & 255

@@ -1,6 +1,10 @@
 // The 32-bit xxHash with seed 0, which LZ4 frames use for their checksums.
 
-const [PRIME_1, PRIME_2, PRIME_3, PRIME_4, PRIME_5] = [0x9e3779b1, 0x85ebca77, 0xc2b2ae3d, 0x27d4eb2f, 0x165667b1]
+const PRIME_1 = 0x9e3779b1
+const PRIME_2 = 0x85ebca77
+const PRIME_3 = 0xc2b2ae3d
+const PRIME_4 = 0x27d4eb2f
+const PRIME_5 = 0x165667b1
 
 const rotate = (value: number, bits: number) => (value << bits) | (value >>> (32 - bits))
 const mix = (hash: number, input: number, bits: number, prime: number) => Math.imul(rotate(hash + input, bits), prime)

@@ -29,7 +29,8 @@ const NANO = 1n
 const MICRO = 1000n
 const MILLI = 1_000_000n
 const DAY = 86_400_000n * MILLI
-const [YEAR_2001, YEAR_2286] = [10n ** 18n, 10n ** 19n]
+const YEAR_2001 = 10n ** 18n
+const YEAR_2286 = 10n ** 19n
 const UUID = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/i
 const DURATION_FIELDS = ['months', 'days', 'milliseconds']
 

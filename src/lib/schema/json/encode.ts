@@ -72,7 +72,8 @@ function convertRow(schema: SchemaNode, validator: Validator, row: JsonMap): Jso
     validator.budget.spend(mandatory.size + conditional.length)
     const schemasIn = (parts: Iterable<SchemaNode>) =>
       [...parts].flatMap((part) => validator.patterns.schemasOfProperty(part, name))
-    const [all, some] = [schemasIn(mandatory), schemasIn(conditional)]
+    const all = schemasIn(mandatory)
+    const some = schemasIn(conditional)
     if (all.length + some.length === 0) rejectMisspelling(name, [...mandatory, ...conditional])
     const readings = typeof cell === 'string' && all.length + some.length > 0 ? readingsOf(cell) : [cell]
     const valid = readings.filter((reading) => all.every((node) => validator.accepts(node, reading)))

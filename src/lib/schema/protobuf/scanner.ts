@@ -108,7 +108,8 @@ export class Scanner {
 
   /** Returns a function that goes back to the current token. Each character that is read again counts as a token. */
   mark(): () => void {
-    const [start, token] = [this.#start, this.#token]
+    const start = this.#start
+    const token = this.#token
     return () => {
       this.#count.tokens += this.#start - start
       this.#start = start

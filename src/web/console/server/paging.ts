@@ -66,7 +66,8 @@ export async function scanPage<T>(
 }
 
 function compare(a: SortKey, b: SortKey, direction: number): number {
-  const [isFirstMissing, isSecondMissing] = [a === undefined || a === null, b === undefined || b === null]
+  const isFirstMissing = a === undefined || a === null
+  const isSecondMissing = b === undefined || b === null
   if (isFirstMissing || isSecondMissing) return Number(isFirstMissing) - Number(isSecondMissing)
   return direction * (typeof a === 'string' && typeof b === 'string' ? COLLATOR.compare(a, b) : Number(a) - Number(b))
 }

@@ -37,7 +37,8 @@ export function formatBytes(bytes: number | undefined): string {
 export function formatDuration(ms: number | undefined): string {
   if (ms === undefined) return NO_VALUE
   const index = TIME_UNITS.findIndex(([, size]) => ms >= size)
-  const [first, second] = [TIME_UNITS[index], TIME_UNITS[index + 1]]
+  const first = TIME_UNITS[index]
+  const second = TIME_UNITS[index + 1]
   if (first === undefined) return `${Math.round(ms)} ms`
   const whole = `${formatNumber(Math.floor(ms / first[1]))} ${first[0]}`
   const rest = second === undefined ? 0 : Math.floor((ms % first[1]) / second[1])

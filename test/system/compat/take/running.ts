@@ -30,7 +30,9 @@ export interface RunningCluster {
 }
 
 export async function nodeLines(running: RunningCluster): Promise<readonly string[]> {
-  const [{ base, document }, settings, apis] = [running, await settingLines(running), await kafkaLines(running)]
+  const { base, document } = running
+  const settings = await settingLines(running)
+  const apis = await kafkaLines(running)
   const nodes = [
     ...document.controllers.map((node) => ({ kind: 'controller', ...node, kafka: undefined })),
     ...document.brokers.map((node) => ({ kind: 'broker', ...node }))

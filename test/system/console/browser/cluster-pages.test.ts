@@ -206,7 +206,8 @@ describe('console in a browser: cluster pages', () => {
 
   it('offers no way to cancel a change that has already been sent', async () => {
     const page = await browser.open(`${fixture.url}topics`)
-    const [arrived, released] = [deferred<void>(), deferred<void>()]
+    const arrived = deferred<void>()
+    const released = deferred<void>()
     await page.route('**/api/topics', async (route) => {
       arrived.resolve()
       await released.promise

@@ -49,7 +49,8 @@ describe('console in a browser: behind a proxy', () => {
       }
     ])
     await fixture.addUser('alice', passwordOf('alice'))
-    const [ca, pem] = [readFileSync(fixture.ca), readFileSync(join(fixture.dir, 'clients', 'admin.pem'))]
+    const ca = readFileSync(fixture.ca)
+    const pem = readFileSync(join(fixture.dir, 'clients', 'admin.pem'))
     proxy = createServer({ cert: pem, key: pem, maxHeaderSize: 65_536 }, (incoming, response) => {
       const { headers, method, url = '' } = incoming
       if (url === '/sign-on') return void response.end('Sign on')

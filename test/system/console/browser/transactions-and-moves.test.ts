@@ -97,7 +97,8 @@ describe('console in a browser: transactions and moves', () => {
     const record = { topic: 'orders', partition: 4, value: 'x' }
     await weir.producer({ transactionalId: 'checkout-1' }).transaction((transaction) => transaction.send(record))
     const id = `${MARKUP}/..`
-    const [sent, finish] = [deferred<void>(), deferred<void>()]
+    const sent = deferred<void>()
+    const finish = deferred<void>()
     const outcome = failureOf(
       weir.producer({ transactionalId: id, transactionTimeoutMs: 600_000 }).transaction(async (transaction) => {
         await transaction.send(record)

@@ -10,7 +10,8 @@ import { KafkaClient } from '../../../tools/sim/kafka-client.ts'
 import { ProcessLifetime } from '../../../tools/sim/process-lifetime.ts'
 import { HOUR_MS, type Settings, type SimulatedRemedy, type SimulatedState } from './simulated-state.ts'
 
-const [GROUP, QUEUE] = ['explain group g', 'explain queue q']
+const GROUP = 'explain group g'
+const QUEUE = 'explain queue q'
 const DEAD_LETTERS = { 'errors.deadletterqueue.topic.name': 'dlq.q' }
 const TIMEOUT_MS = 10_000
 

@@ -33,7 +33,8 @@ for (const language of LANGUAGES) {
 
     it('keeps reconnecting when the transparent retry of a stream is refused', async () => {
       const processes = new ExampleProcesses(language, await buildExamples(language), newDir())
-      const [ports, finished] = [new PortReservations(), new AbortController()]
+      const ports = new PortReservations()
+      const finished = new AbortController()
       const port = await ports.reserve()
       let shutdowns = 0
       const serving = (async () => {

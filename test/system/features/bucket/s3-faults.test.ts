@@ -226,7 +226,8 @@ describe('the S3 store with a faulty server', () => {
       process.env['AWS_CONFIG_FILE']!,
       `[default]\ncredential_process='${process.execPath}' -e '${script}'`
     )
-    const [store, aborter] = [openObjectStore(location), new AbortController()]
+    const store = openObjectStore(location)
+    const aborter = new AbortController()
     const credentials = JSON.stringify({ Version: 1, AccessKeyId: 'dummy', SecretAccessKey: 'dummy' })
     replies = [() => aborter.abort(), reply(200, credentials), reply(200, 'whole')]
     expect(await storeFailure(store.get('k', undefined, aborter.signal))).to.match(/^unavailable/)
@@ -235,7 +236,9 @@ describe('the S3 store with a faulty server', () => {
   })
 
   it('closes the connection of a hung download when it is aborted', async () => {
-    const [store, aborter, closed] = [openObjectStore(location), new AbortController(), deferred<void>()]
+    const store = openObjectStore(location)
+    const aborter = new AbortController()
+    const closed = deferred<void>()
     replies = [
       (response) =>
         response

@@ -84,7 +84,8 @@ describe('gRPC calls through the Kafka listener @slow', () => {
     errorName((await client.send(tunnel, 0, { method, timeoutMs: 10_000, message })).errorCode)
 
   it('runs a call with the user and the host of the connection, on any broker', async () => {
-    const [local, remote] = [open('local'), open('remote')]
+    const local = open('local')
+    const remote = open('remote')
     await until(async () => ((await local.isWeir()) ? undefined : 'the feature level is not finalized'))
     for (const id of ['any' as const, ...(await local.metadata([])).brokers.keys()]) {
       expect((await local.call(id, listSubjects, ALL_SUBJECTS)).subjects).to.deep.equal(['orders-value'])

@@ -94,7 +94,8 @@ describe('dead jobs on one broker', () => {
       const sent = { key: 'k', headers: [{ key: '__dlq.errors.offset', value: '7' }], timestamp: Date.now() - 60_000 }
       await using producer = fixture.weir.producer()
       for (const id of range(0, 4)) await producer.send({ ...sent, topic: queue.topic, value: String(id) })
-      const [before, after] = [new Map<number, string>(), new Map<number, string>()]
+      const before = new Map<number, string>()
+      const after = new Map<number, string>()
       await queue.work(4, (id, job) => id !== 1 && before.set(id, contentOf(job)) && job.reject())
       await queue.reaches({ deadPending: 0 })
       await trim(queue.topic, 4)
@@ -169,7 +170,8 @@ describe('dead jobs on one broker', () => {
     ]) {
       await producer.send({ ...record, topic: queue.topic })
     }
-    const [before, after] = [new Set<string>(), new Set<string>()]
+    const before = new Set<string>()
+    const after = new Set<string>()
     await queue.work(3, (_id, job) => before.add(contentOf(job)) && job.reject())
     await queue.reaches({ dead: 3 })
     await trim(queue.topic, 3)

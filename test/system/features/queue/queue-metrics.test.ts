@@ -13,7 +13,9 @@ import { FakeTime } from '../../../support/fake-time.ts'
 
 describe('the gauges of queues', () => {
   it('add up the partitions of a topic, warn once about retention, and end with the queue', async () => {
-    const [time, metrics, logger] = [new FakeTime(), createMetrics(), new FakeLogger()]
+    const time = new FakeTime()
+    const metrics = createMetrics()
+    const logger = new FakeLogger()
     const failed = { deliveryCount: 1, notBeforeMs: 0, isDead: false, reason: '' }
     const unfinished = [
       { ...failed, first: 1, last: 2, isDead: true },

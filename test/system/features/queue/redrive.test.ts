@@ -24,7 +24,8 @@ function testRedrive(level: number): void {
   const redrive: typeof fixture.weir.admin.redriveQueue = (...args) => fixture.weir.admin.redriveQueue(...args)
 
   it('reaches only its own queue, even if another shares the topic and the dead-letter topic', async () => {
-    const [mine, other] = [queueOf('mine', 'shared', 'dlq.shared'), queueOf('other', 'shared', 'dlq.shared')]
+    const mine = queueOf('mine', 'shared', 'dlq.shared')
+    const other = queueOf('other', 'shared', 'dlq.shared')
     await mine.create({ partitions: 3 })
     await other.create()
     await mine.produce(30, { partitions: 3 })

@@ -14,7 +14,9 @@ import { PASSWORD } from '../../../unit/src/lib/access/callers.ts'
 import { waitFor } from '../queue/worker/queue-fixture.ts'
 import { record, ThinClient } from './thin-client.ts'
 
-const [LEADER, ENTRY, LAX_ENTRY] = [1, 2, 3]
+const LEADER = 1
+const ENTRY = 2
+const LAX_ENTRY = 3
 /** The address of the clients. It differs from that of the brokers. */
 const CLIENT_HOST = '127.0.0.2'
 const BROKER_HOST = '127.0.0.1'
@@ -142,7 +144,8 @@ describe('Publish and Subscribe on a secure cluster', () => {
       })
 
       it('ends streams and refuses a valid token when the permissions on the topic are revoked', async () => {
-        const [topic, alice] = [await createTopic(`revoked-${entry}`, ['alice']), as('alice', entry)]
+        const topic = await createTopic(`revoked-${entry}`, ['alice'])
+        const alice = as('alice', entry)
         await alice.publish({ topic, records: [record('before')] })
         const producerToken = await alice.token(topic)
         const streams = [alice.subscribe({ topics: [topic] }), alice.subscribe({ topics: [topic], group: topic })]
@@ -162,7 +165,8 @@ describe('Publish and Subscribe on a secure cluster', () => {
   }
 
   it("shows the client's host as the member's, and ends the stream when the group's permission is revoked", async () => {
-    const [topic, alice] = [await createTopic('member', ['alice']), as('alice')]
+    const topic = await createTopic('member', ['alice'])
+    const alice = as('alice')
     await alice.publish({ topic, records: [record('a')] })
     const stream = alice.subscribe({ topics: [topic], group: topic })
     await stream.received(1)

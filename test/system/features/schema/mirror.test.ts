@@ -32,7 +32,8 @@ describe('a mirror that follows a schema registry @slow', function () {
     await (await fetch(`${source.schemaRegistry}/subjects`)).text()
     const target = await startCluster({ controllers: 1, brokers })
     opened.push(target)
-    const [{ schemas: original }, { admin, schemas: copy }] = [await source.connect(), await target.connect()]
+    const { schemas: original } = await source.connect()
+    const { admin, schemas: copy } = await target.connect()
     const mirror = {
       name: 'm',
       source: { bootstrap: source.kafkaBootstrap },
@@ -124,7 +125,8 @@ describe('a mirror that follows a schema registry @slow', function () {
     const { admin, copy, mirror, original, source, target } = await start(1)
     const dir = newDir()
     await secureNodes(dir, 'tls', [{ kind: 'broker', id: 1, hosts: ['127.0.0.1'] }], 30)
-    const [ca, file] = [join(dir, 'ca.pem'), join(dir, 'registry.properties')]
+    const ca = join(dir, 'ca.pem')
+    const file = join(dir, 'registry.properties')
     const cert = await customCertificate(dir, 'CN=registry', { type: 'ip', value: '127.0.0.1' })
     const keys = [`ssl.truststore.location=${ca}`, `ssl.keystore.location=${cert}`, 'bearer.auth.token=hunter2']
     writeFileSync(file, keys.map((line) => `schema.registry.${line}\n`).join(''))

@@ -54,8 +54,11 @@ describe('schemas in the SDK @slow', () => {
   for (const [name, open] of Object.entries(clients)) {
     it(`performs every operation over ${name}`, async () => {
       const registry = open()
-      const [subject, outer] = [`${name}/a é`, `${name}/outer`]
-      const [first, second, bad] = [avro(name, ID), avro(name), avro(name, PRICE)]
+      const subject = `${name}/a é`
+      const outer = `${name}/outer`
+      const first = avro(name, ID)
+      const second = avro(name)
+      const bad = avro(name, PRICE)
       const { id } = await registry.register(subject, first)
       expect(await registry.register(subject, second)).to.include({ subject, version: 2, type: 'AVRO' })
       expect(await registry.register(subject, first)).to.include({ id, version: 1 })
@@ -129,7 +132,9 @@ describe('schemas in the SDK @slow', () => {
 
   it('selects a schema without registering it, and converts a job to the reader schema', async () => {
     const { schemas } = fixture.weir
-    const [topic, old, next] = ['jobs', avro('Job', ID), avro('Job', ID, { name: 'n', type: 'int', default: 7 })]
+    const topic = 'jobs'
+    const old = avro('Job', ID)
+    const next = avro('Job', ID, { name: 'n', type: 'int', default: 7 })
     expect(await failureOf(createSerializer(schemas, { topic, ...old, autoRegister: false }))).to.include({
       status: 404
     })
@@ -158,7 +163,8 @@ describe('schemas in the SDK @slow', () => {
 
   it('searches decoded keys and values exactly, and says what it could not decode', async () => {
     const { schemas } = fixture.weir
-    const [topic, decoder] = ['orders', createDecoder(schemas)]
+    const topic = 'orders'
+    const decoder = createDecoder(schemas)
     const keys = await createSerializer(schemas, { topic, part: 'key', schema: '"long"' })
     const { serialize } = await createSerializer(schemas, { topic, ...avro('Order', ID) })
     await write(topic, [

@@ -92,7 +92,8 @@ describe('schemas in secured clusters @slow', function () {
     await admin.addAcls([allow('viewer', 'ALL', 'TOPIC', '*'), allow('viewer', 'ALL', 'GROUP', '*')])
     const weir = await connect({ bootstrap: cluster.bootstrap, tls: { ca }, user: 'viewer', password: PASSWORD })
     opened.push(weir)
-    const [topic, topics] = [SCHEMAS_TOPIC, [SCHEMAS_TOPIC]]
+    const topic = SCHEMAS_TOPIC
+    const topics = [SCHEMAS_TOPIC]
     const attempts: (() => Promise<unknown>)[] = [
       () => weir.consumer({ topics, from: 'start' }).poll(30_000),
       () => weir.search({ topic }),
@@ -104,7 +105,8 @@ describe('schemas in secured clusters @slow', function () {
   })
 
   it('follows a Weir source by default only with the permissions on both sides, and never takes hidden for absent', async () => {
-    const [source, target] = [await start(true), await start(false)]
+    const source = await start(true)
+    const target = await start(false)
     await source.schemas.register('classified', avro('Classified'))
     await source.admin.setUser('mirror', PASSWORD)
     await source.admin.addAcls([allow('mirror', 'DESCRIBE_CONFIGS')])
@@ -136,7 +138,8 @@ describe('schemas in secured clusters @slow', function () {
   })
 
   it('follows a registry with the permissions of an import, and reveals no secret or subject', async () => {
-    const [source, target] = [await start(true), await start(false)]
+    const source = await start(true)
+    const target = await start(false)
     for (const subject of ['public', 'classified']) await source.schemas.register(subject, avro(subject))
     await source.admin.setUser('mirror', SECRET)
     await source.admin.addAcls([

@@ -44,7 +44,8 @@ describe('the schemas of a standby @slow', function () {
   }
 
   it('are copied by default, continuously, and keep their ids through two failovers and failbacks', async () => {
-    let [primary, standby] = [await start(), await start()]
+    let primary = await start()
+    let standby = await start()
     await fillRegistry(primary.schemas)
     await primary.schemas.register('cards', {
       ...avro('Card'),
@@ -76,7 +77,8 @@ describe('the schemas of a standby @slow', function () {
   })
 
   it("are followed once the source has some, and until then this cluster's registry is writable", async () => {
-    const [primary, standby] = [await start(), await start()]
+    const primary = await start()
+    const standby = await start()
     await standby.admin.createMirror(primary.asSource())
     expect((await standby.admin.waitForMirror('m', WAIT)).schemaRegistryUrl).to.equal(undefined)
     await standby.schemas.setConfig({ compatibility: 'FULL' })
@@ -92,7 +94,8 @@ describe('the schemas of a standby @slow', function () {
   })
 
   it('are not followed into a cluster with its own registry, and the differences must be accepted', async () => {
-    const [source, target] = [await start('orders', 'cards', 'users'), await start()]
+    const source = await start('orders', 'cards', 'users')
+    const target = await start()
     await source.schemas.register('orders-value', avro('Order'))
     await target.schemas.register('own', avro('Own'))
     for (const { schemas } of [source, target]) {
@@ -120,7 +123,8 @@ describe('the schemas of a standby @slow', function () {
   })
 
   it('are not followed for a few topics, after an opt-out, by a second mirror, or in a circle', async () => {
-    const [source, target] = [await start('plain'), await start()]
+    const source = await start('plain')
+    const target = await start()
     await source.schemas.register('other-value', avro('Other'))
     const urlOf = async ({ admin }: typeof target, mirror: NewMirror) => {
       await admin.createMirror(mirror)

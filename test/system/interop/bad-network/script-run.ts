@@ -94,7 +94,8 @@ class ScriptRun {
     if (!(await this.#step(script[0]!, inputs[0]!))) {
       throw new Error('the client failed to copy records before any fault was injected')
     }
-    const [initialGenerations, initialRestarts] = [network.group.generations, this.#restarts]
+    const initialGenerations = network.group.generations
+    const initialRestarts = this.#restarts
     for (let step = 1; step < script.length; step++) if (!(await this.#step(script[step]!, inputs[step]!))) break
     const copies = (await cluster.committedRecords(this.#output)).map(({ value }) => atob(value))
     const distinct = new Set(copies)

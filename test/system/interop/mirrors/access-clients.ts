@@ -29,7 +29,8 @@ export class AccessClients {
 
   /** `dir` has the cluster's CA. */
   static async connect(dir: string, addresses: Record<'certificate' | 'password', string>): Promise<AccessClients> {
-    const [all, ca] = [new AccessClients(), readFileSync(join(dir, 'ca.pem'))]
+    const all = new AccessClients()
+    const ca = readFileSync(join(dir, 'ca.pem'))
     for (const user of USERS) {
       const { name, organization } = user
       const cert = organization && readFileSync(await customCertificate(dir, `O=${organization},CN=${name}`))

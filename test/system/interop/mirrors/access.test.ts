@@ -143,7 +143,8 @@ async function runCases(source: Source, admin: Weir['admin'], clients: AccessCli
   const counts = { unobjected: 0, reported: 0, refused: 0, 'objections with equal verdicts': 0, allowed: 0 }
   for (let seed = SEED; seed < SEED + RUNS; seed++) {
     const random = seededRandom(seed)
-    const [first, last] = [randomAcls(random, random.below(12)), randomAcls(random, 3 + random.below(12))]
+    const first = randomAcls(random, random.below(12))
+    const last = randomAcls(random, 3 + random.below(12))
     if (random.below(4) > 0) await admin.removeAcls({ host: '' })
     await source.setAcls(first)
     const topics = { exclude: random.below(4) === 0 ? ['other'] : [] }
@@ -176,7 +177,8 @@ function describeSource(title: string, settings: Settings, define: (source: Sour
   describe(`interop: access after a migration from Kafka 4.4 ${title}`, function () {
     if (!isSelected('mirrors')) return
     this.timeout(5 * WAIT_MS + RUNS * 30_000)
-    const [newDir, source] = [scratch('mirror-access'), new Source()]
+    const newDir = scratch('mirror-access')
+    const source = new Source()
     before(function () {
       return source.start(this, newDir(), settings)
     })

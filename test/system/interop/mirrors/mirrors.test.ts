@@ -135,7 +135,8 @@ async function copyUnderQuota(migration: Migration): Promise<void> {
 }
 
 async function moveNewerGroups(migration: Migration, classpath: string): Promise<void> {
-  const [before, after] = [migration.client('kafka'), migration.client('weir')]
+  const before = migration.client('kafka')
+  const after = migration.client('weir')
   const member = { group: 'modern', topics: ['jobs'], protocol: 'consumer' } as const
   const startWorker = (side: 'kafka' | 'weir') =>
     new JavaShareConsumer(classpath, [migration.bootstrap(side)], 'jobs', 'share.acknowledgement.mode=explicit')

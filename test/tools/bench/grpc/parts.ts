@@ -148,7 +148,8 @@ async function compareLatencies(setup: Setup): Promise<Measurement[]> {
 
 /** The relay of the delayed link takes CPU time from the brokers, so the link is also measured without a delay. */
 async function compareDistances(setup: Setup, baseline?: Setup): Promise<Measurement[]> {
-  const [near, far] = ['relay, 0 ms', `relay, ${ROUND_TRIP_MS} ms`]
+  const near = 'relay, 0 ms'
+  const far = `relay, ${ROUND_TRIP_MS} ms`
   const legs = new Map([
     ['loopback', { on: setup, launcher: [] as string[] }],
     [near, { on: setup, launcher: delayedLink(0) }],
@@ -165,7 +166,8 @@ async function compareDistances(setup: Setup, baseline?: Setup): Promise<Measure
       return records / seconds
     }
     // The warm-up leaves out the slow start of TCP, of the client's HTTP/2 window and of the pacing.
-    const [warmUp, count] = [scaled(200_000), scaled(800_000)]
+    const warmUp = scaled(200_000)
+    const count = scaled(800_000)
     const rates = {
       Publish: await rateOf('publish', { warmUp, count, perCall: scaled(2_500), callers: 16 }),
       Subscribe: await rateOf('subscribe', { warmUp, count, paced: true, group: `distance-${++groups}` })

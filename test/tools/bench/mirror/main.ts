@@ -82,7 +82,8 @@ async function compare(side: SourceSide, topic: keyof typeof BACKLOGS): Promise<
         await copier.stop()
       }
     })
-  const [theirs, ours] = [await run('mm2'), await run('mirror')]
+  const theirs = await run('mm2')
+  const ours = await run('mirror')
   const row = (label: string, key: keyof typeof ours, goal: string) => [
     label,
     ...[theirs[key], ours[key], ours[key] / theirs[key]].map(formatNumber),

@@ -65,7 +65,8 @@ async function appendOffline(cluster: LocalCluster, ids: readonly number[]): Pro
   const files = cluster.brokers.map(({ dir }) => join(dir, FIRST_SEGMENT))
   const log = readFileSync(files[0]!)
   const last = [...batchesIn(log)].at(-1)!
-  const [timestamp, leaderEpoch] = [maxTimestamp(log, last), partitionLeaderEpoch(log, last)]
+  const timestamp = maxTimestamp(log, last)
+  const leaderEpoch = partitionLeaderEpoch(log, last)
   const batches = ids.map((id, number) => {
     const text = numberedSchema(number)
     const fingerprint = fingerprintOf('AVRO', text, [])

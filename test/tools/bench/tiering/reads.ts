@@ -27,7 +27,8 @@ import {
 const PARTITIONS = 2
 const SECONDS = 8
 /** A latency is the median of several windows, so that a single stall of the disk does not decide it. */
-const [WINDOWS, WINDOW_SECONDS] = [5, 3]
+const WINDOWS = 5
+const WINDOW_SECONDS = 3
 const ROUND_TRIP_MS = 30
 /** The default of the AWS command line. */
 const PLAIN_REQUESTS = 10
@@ -121,7 +122,8 @@ async function downloadRate(bucket: Bucket, requests: number): Promise<number> {
   const keys: string[] = []
   for await (const page of bucket.list('')) keys.push(...page.filter((key) => key.endsWith('.part')))
   const startMs = performance.now()
-  let [next, total] = [0, 0]
+  let next = 0
+  let total = 0
   const discard = (bytes: Uint8Array) => {
     total += bytes.length
     free(bytes)

@@ -9,8 +9,15 @@ import {
 import type { Connection, Conversation, Generator } from '../conversation.ts'
 import { grant } from './setup.ts'
 
-const [TOPIC, BROKER, LOGGER, CLIENT_METRICS, GROUP] = [2, 4, 8, 16, 32]
-const [SET, DELETE, APPEND, SUBTRACT] = [0, 1, 2, 3]
+const TOPIC = 2
+const BROKER = 4
+const LOGGER = 8
+const CLIENT_METRICS = 16
+const GROUP = 32
+const SET = 0
+const DELETE = 1
+const APPEND = 2
+const SUBTRACT = 3
 
 const GROUP_VALUES: Readonly<Record<string, readonly (string | null)[]>> = {
   'consumer.session.timeout.ms': ['45000', '50000', '60000', '44999', '60001', 'long', null],

@@ -13,7 +13,10 @@ import { SETTING_NAMES, someSettings } from './topic-settings.ts'
 
 const TOPIC = 2
 const BROKER = 4
-const [SET, DELETE, APPEND, SUBTRACT] = [0, 1, 2, 3]
+const SET = 0
+const DELETE = 1
+const APPEND = 2
+const SUBTRACT = 3
 
 export const CONFIGS: Generator = {
   name: 'configs',

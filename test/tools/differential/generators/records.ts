@@ -78,8 +78,10 @@ export const FETCH_SESSIONS: Generator = {
   weight: 1,
   async run(c) {
     const fixture = await TopicFixture.create(c, () => ONE_SEGMENT)
-    const [reader, version] = [fixture.caller(), c.version(fetch, 7)]
-    let [id, epoch] = [0, 0]
+    const reader = fixture.caller()
+    const version = c.version(fetch, 7)
+    let id = 0
+    let epoch = 0
     const readInSession = async () => {
       const sessionEpoch = c.dice.mostly(epoch, [0, -1, epoch + 1], 0.1)
       const used = c.dice.mostly(version, [12, 13], 0.05)
@@ -233,7 +235,9 @@ async function writeInSequence(fixture: TopicFixture, producer: IdempotentProduc
     producer.epoch++
     if (dice.chance(0.8)) producer.sequences.clear()
   }
-  const [name, index, records] = [dice.mostly(fixture.names[0]!, fixture.names), dice.mostly(0, [1]), someRecords(dice)]
+  const name = dice.mostly(fixture.names[0]!, fixture.names)
+  const index = dice.mostly(0, [1])
+  const records = someRecords(dice)
   const next = producer.sequences.get(`${name}-${index}`) ?? 0
   const baseSequence = dice.mostly(next, [0, next + 1, Math.max(next - 1, 0), 2 ** 31 - 2])
   const request = produceRequest(

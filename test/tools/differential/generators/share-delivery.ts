@@ -105,7 +105,9 @@ class ShareConsumers {
   }
 
   async load(topics: readonly CreatedTopic[]): Promise<void> {
-    const [c, loader, { groupId }] = [this.#c, this.#loader, this.#fixture]
+    const c = this.#c
+    const loader = this.#loader
+    const { groupId } = this.#fixture
     const ids = this.#readable(topics)
     for (const { name, partitionIndex } of ids) await produceBatch(c, name, partitionIndex, 3)
     const isReset = c.dice.chance(0.25)

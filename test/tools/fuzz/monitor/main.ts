@@ -39,7 +39,8 @@ function processCpuMs(): number {
  */
 function cpuClock(): () => number {
   if (process.platform !== 'linux') return processCpuMs
-  const [file, buffer] = [openSync('/proc/thread-self/schedstat', 'r'), Buffer.alloc(64)]
+  const file = openSync('/proc/thread-self/schedstat', 'r')
+  const buffer = Buffer.alloc(64)
   return () => Number.parseInt(buffer.toString('latin1', 0, readSync(file, buffer, 0, buffer.length, 0)), 10) / 1e6
 }
 

@@ -61,7 +61,8 @@ class ModelCluster implements ObservedCluster {
   /** Queues a move that adds broker `to`, and starts it together with the records `alongside`. */
   move(partition: number, to: number, ...alongside: readonly MetadataRecord[]): void {
     const old = this.image.topics.get(topicId)!.partitions[partition]!
-    const [replicas, partitionEpoch] = [[old.leader, to], old.partitionEpoch + 1]
+    const replicas = [old.leader, to]
+    const partitionEpoch = old.partitionEpoch + 1
     this.commit({ kind: 'queueMove', topicId, partition, replicas })
     this.commit({ kind: 'partitionChange', topicId, partition, partitionEpoch, replicas, adding: [to] }, ...alongside)
   }
@@ -93,7 +94,8 @@ describe('feature level checker', () => {
 
   for (const [name, use] of Object.entries(USES)) {
     it(`reports ${name} at level 1, but not at level 2`, () => {
-      const [old, finalized] = [new ModelCluster(), new ModelCluster()]
+      const old = new ModelCluster()
+      const finalized = new ModelCluster()
       finalized.commit({ kind: 'featureLevel', level: 2 })
       use(finalized)
       expect([...old.violations, ...finalized.violations]).to.deep.equal([])

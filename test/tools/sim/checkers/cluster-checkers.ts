@@ -36,7 +36,8 @@ export class ClusterCheckers {
     this.#producers = new ProducerLogs(cluster.world, this.replication)
     const levels = new FeatureLevels(cluster.observed)
     // Another cluster in the same world has checkers of its own.
-    const [{ onMessage }, { onSettled }] = [cluster.network, cluster.world]
+    const { onMessage } = cluster.network
+    const { onSettled } = cluster.world
     cluster.network.onMessage = (host, path, message) => {
       onMessage?.(host, path, message)
       if (isRepeated(message, cluster.image?.requests)) {

@@ -18,7 +18,8 @@ function logOf(text: string, mayBeCompacted: boolean): CommittedLog {
 }
 
 function compare(original: string, copied: string, { compacted = false, from = 0, local = 0, sourceStart = 0 } = {}) {
-  const [source, copy] = [logOf(original, compacted), logOf(copied, compacted)]
+  const source = logOf(original, compacted)
+  const copy = logOf(copied, compacted)
   source.startOffset = sourceStart
   copy.copiedEnd = copy.endOffset - local
   const broken: string[] = []

@@ -45,7 +45,8 @@ export class CopiedLog {
 
   #checkOffset(offset: number): void {
     const { copy, source } = this
-    const [original, copied] = [source.records.get(offset), copy.records.get(offset)]
+    const original = source.records.get(offset)
+    const copied = copy.records.get(offset)
     const where = `${copy.name}@${offset}`
     if (copied !== undefined) {
       if (textOf(copied) !== textOf(original)) {

@@ -48,7 +48,9 @@ export class DueTimes {
 
   /** Returns how much longer the job must wait. The result is not positive if it may be due. */
   remainingMs(log: CommittedLog, offset: number): number {
-    const [job, record, clocks] = [this.#jobs.of(log, offset), this.#jobs.recordAt(log, offset), this.#clocks.get(log)]
+    const job = this.#jobs.of(log, offset)
+    const record = this.#jobs.recordAt(log, offset)
+    const clocks = this.#clocks.get(log)
     if (record === undefined || clocks === undefined) return 0
     const postponed = this.#postponed.get(job)
     if (postponed === undefined) return job.lastHastenedMs >= 0 ? 0 : (this.byId.get(record.id) ?? 0) - clocks.highestMs

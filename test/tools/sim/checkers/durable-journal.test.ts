@@ -45,7 +45,8 @@ function frameOf(sequence: number): Uint8Array {
 
 /** Returns a disk with one batch, which is in a segment file and in the journal. Neither is synced. */
 function fixture() {
-  const [segment, frames] = [new SimFile(), new SimFile()]
+  const segment = new SimFile()
+  const frames = new SimFile()
   segment.write(BATCH, 0)
   frames.write(frameOf(0), 0)
   const files = new Map([

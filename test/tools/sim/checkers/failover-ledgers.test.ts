@@ -19,7 +19,9 @@ describe('failover ledgers', () => {
   const context: LedgerContext = { nowMs: now, fail: (what) => void failures.push(what) }
   const expectFailure = (pattern: RegExp) => expect(failures.join('\n')).to.match(pattern)
   const expectNone = () => expect(failures).to.deep.equal([])
-  const [r0, r1, r2] = [recordAt(0), recordAt(1), recordAt(2)]
+  const r0 = recordAt(0)
+  const r1 = recordAt(1)
+  const r2 = recordAt(2)
 
   beforeEach(() => {
     failures = []

@@ -81,7 +81,8 @@ export class ProducerStateModel {
     const active = new Map(log.activeProducers.map((one) => [one.producerId, one]))
     if (active.size > this.#producers.size) this.#fail('I4: the broker has state for producers that are not in the log')
     for (const [id, { epoch, lastSequence, open }] of this.#producers) {
-      const [known, first] = [active.get(id), open?.first ?? -1]
+      const known = active.get(id)
+      const first = open?.first ?? -1
       // A marker brings an evicted producer back without its sequence.
       const isForgotten = known === undefined || (known.producerEpoch === epoch && known.lastSequence < 0)
       if (isForgotten && open === undefined && log.mayHaveEvicted?.(id, epoch) === true) continue

@@ -75,7 +75,8 @@ describe('queue history', () => {
 
   describe('Q1', () => {
     it('requires an accept or a dead letter for each record that is still in the log', () => {
-      const [dead, last] = [append('b'), append('c')]
+      const dead = append('b')
+      const last = append('c')
       appendAborted()
       expect(history.unfinished()).to.match(/^Q1: .* a at t-0@0, never acquired/)
       log.startOffset = 1

@@ -142,7 +142,8 @@ export class QueueHistory {
 
   /** Reports that an operator cancels a job. Returns the function to call if the leader confirms this. */
   canceling(log: CommittedLog, offset: number): () => void {
-    const [history, startMs] = [this.#jobs.of(log, offset), this.#nowMs()]
+    const history = this.#jobs.of(log, offset)
+    const startMs = this.#nowMs()
     this.#ledger?.settledAt(log, offset)
     history.mayBeCanceled = true
     history.firstFinishMs = Math.min(history.firstFinishMs, startMs)

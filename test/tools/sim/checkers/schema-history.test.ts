@@ -6,7 +6,8 @@ import type { SchemaVersion } from '../../../../src/client/schema/registry-types
 import { SchemaHistory } from './schema-history.ts'
 
 /** Every response arrives at time 1. These are the times at which a request can have begun. */
-const [CONCURRENT, LATER] = [0, 2]
+const CONCURRENT = 0
+const LATER = 2
 
 function version(number: number, id: number, schema: string, more: Partial<SchemaVersion> = {}): SchemaVersion {
   return { subject: 's', version: number, id, schema, type: 'AVRO', references: [], ...more }

@@ -42,10 +42,8 @@ export class SchemaHistory {
 
   sawSchema(id: number, schema: string): void {
     const { fail } = this.#options
-    const [firstSchema, firstId] = [
-      getOrCreate(this.#schemas, id, () => schema),
-      getOrCreate(this.#ids, schema, () => id)
-    ]
+    const firstSchema = getOrCreate(this.#schemas, id, () => schema)
+    const firstId = getOrCreate(this.#ids, schema, () => id)
     if (firstSchema !== schema) fail(`Y1: id ${id} names two schemas: ${firstSchema} and ${schema}`)
     if (firstId !== id && !this.#removableSchemas.has(schema)) fail(`Y2: ids ${firstId} and ${id} both name ${schema}`)
   }

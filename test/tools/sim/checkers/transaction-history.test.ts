@@ -59,7 +59,8 @@ describe('transaction history', () => {
       const open = ['a', 'b', 'c'].map((client) => history.begin(client))
       const committed: string[] = []
       for (let step = 0; step < 60; step++) {
-        const [index, action] = [random.below(open.length), random.below(3)]
+        const index = random.below(open.length)
+        const action = random.below(3)
         const one = open[index]!
         if (action === 0) one.writes.push(String(step))
         else if (action === 1) one.reads.push(...committed.slice(random.below(committed.length + 1)))

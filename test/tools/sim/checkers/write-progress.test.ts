@@ -40,7 +40,8 @@ describe('write progress checker', () => {
   })
 
   it('reports an isolated leader that is not replaced, even if it has shrunk the ISR to itself', () => {
-    const [topology, state] = [topologyWith('b1|b2', 'b1|b3', 'c1'), { ...IN_SYNC, isr: ['b1'] }]
+    const topology = topologyWith('b1|b2', 'b1|b3', 'c1')
+    const state = { ...IN_SYNC, isr: ['b1'] }
     failWrites(0, WITHIN_MS, topology, state)
     expect(failures).to.deep.equal([])
     failWrites(WITHIN_MS, WITHIN_MS + 500, topology, state)

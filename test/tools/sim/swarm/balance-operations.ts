@@ -44,7 +44,8 @@ export class BalanceOperations implements OperationGroup {
 
   /** Checks that one plan, or continuous mode, balances the idle cluster, and that nothing moves afterward (B3). */
   async checkAtEnd(): Promise<void> {
-    const [swarm, { admin }] = [this.#swarm, this.#operator]
+    const swarm = this.#swarm
+    const { admin } = this.#operator
     const { cluster, world } = swarm
     const isAutomatic = swarm.has('automatic balancing')
     if (!isAutomatic && !swarm.has('balancing')) return
@@ -89,7 +90,8 @@ export class BalanceOperations implements OperationGroup {
     await this.#operator.admin.alterConfigs(CLUSTER, { set })
     await this.#skew(step)
     const plans = () => [...cluster.machines.values()].reduce((sum, { automaticPlans }) => sum + automaticPlans, 0)
-    const [plansBefore, skewed] = [plans(), assignmentOf(cluster.image!, name)]
+    const plansBefore = plans()
+    const skewed = assignmentOf(cluster.image!, name)
     const hasMoved = () => plans() > plansBefore && assignmentOf(cluster.image!, name) !== skewed
     this.#operator.usedOnce('automatic balancing', name, hasMoved)
   }

@@ -36,7 +36,8 @@ export function applyFetchRules(
   for (let at = 0; isWhole(at); at += batchBytes(bytes, at)) {
     const corruption = checkBatch(bytes, at, bytes.length)
     if (corruption !== undefined) throw new Error(`a fetched batch is corrupt: ${corruption}`)
-    const [producer, last] = [producerId(bytes, at), lastOffset(bytes, at)]
+    const producer = producerId(bytes, at)
+    const last = lastOffset(bytes, at)
     while ((upcoming[0]?.firstOffset ?? Infinity) <= last) abortedProducers.add(upcoming.shift()!.producerId)
     if (isControl(bytes, at)) {
       if (recordCount(bytes, at) > 0 && markerAt(bytes, at)?.type === 'ABORT') abortedProducers.delete(producer)

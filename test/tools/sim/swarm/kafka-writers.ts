@@ -179,7 +179,8 @@ export class KafkaTransactions {
   }
 
   #write(producer: ProducerSession, attempt: TransactionAttempt, log: CommittedLog, random: Random): Promise<void> {
-    const [baseSequence, count] = [this.#sequences.get(log.name) ?? 0, 1 + random.below(2)]
+    const baseSequence = this.#sequences.get(log.name) ?? 0
+    const count = 1 + random.below(2)
     this.#sequences.set(log.name, baseSequence + count)
     return produceBatch(this.#swarm, this.#connections, {
       writer: this.#id,

@@ -86,7 +86,8 @@ export class MoveOperations implements OperationGroup {
   /** Moves a topic while Weir's or Kafka's throttle is briefly set to a rate that may be below the inflow. */
   async #moveThrottled(step: OperationStep): Promise<void> {
     const { random, topic, trace } = step
-    const [operator, { cluster, world }] = [this.#operator, this.#swarm]
+    const operator = this.#operator
+    const { cluster, world } = this.#swarm
     const key = pick(random, ['move.max.bytes.per.second', ...KAFKA_RATES])
     const set = { [key]: pick(random, ['1', '1000', '5000']) }
     const name = pick(random, ['', '', String(pick(random, cluster.brokers).id)])

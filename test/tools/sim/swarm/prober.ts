@@ -93,7 +93,8 @@ export class Prober {
     const random = script.randomFor(`probe ${log.name}`)
     this.#progress.set(log, progress)
     while (swarm.isRunning) {
-      const [beganMs, endOffset] = [world.nowMs, log.endOffset]
+      const beganMs = world.nowMs
+      const endOffset = log.endOffset
       const isTaken = await this.#write(connections, log, random).then(
         () => true,
         (error: unknown) => {

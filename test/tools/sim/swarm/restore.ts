@@ -33,7 +33,8 @@ export async function loseAndRestoreQuorum(operator: Operator, random: Random): 
   for (const log of swarm.recorder.liveLogs) {
     await produceBatch(swarm, connections, { writer: WRITER, log, random }).catch(swarm.note)
   }
-  const [before, after] = [assignmentOf(backup.image), assignmentOf(cluster.image!)]
+  const before = assignmentOf(backup.image)
+  const after = assignmentOf(cluster.image!)
   if (before !== after) swarm.fail(`B3: partitions move without a cause: ${before}, then ${after}`)
   const voter = await replaceQuorum(cluster, backup)
   await swarm.expectNo('every node is serving after the restore', SETTLED_WITHIN_MS, () =>

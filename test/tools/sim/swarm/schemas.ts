@@ -17,7 +17,8 @@ import type { Operator } from './operator.ts'
 import { pick } from './swarm-plan.ts'
 import type { Swarm } from './swarm.ts'
 
-const [UNREADABLE, UNWRITABLE] = ['s-unreadable', 's-unwritable']
+const UNREADABLE = 's-unreadable'
+const UNWRITABLE = 's-unwritable'
 const SHARED_SUBJECTS = ['s-a', 's-a', 's-b']
 const TIMEOUT_MS = 1_000
 const SERVED_WITHIN_MS = 15_000
@@ -83,7 +84,8 @@ export class SchemaWorkload {
     const { cluster, note, world } = this.#swarm
     if ((cluster.image!.topics.get(this.#topicId ?? '')?.partitions[0]!.isr.length ?? 0) < 3) return
     const old = cluster.leaderOf(SCHEMAS_TOPIC)
-    const [stale, current] = [this.#clientOf(old), this.#clientOf(cluster.brokers.find((node) => node !== old)!)]
+    const stale = this.#clientOf(old)
+    const current = this.#clientOf(cluster.brokers.find((node) => node !== old)!)
     await this.#register(stale, 's-highest', recordWith('highest', 'int'))
       .then((highest) => this.#remove(stale, highest))
       .catch(note)
@@ -128,7 +130,8 @@ export class SchemaWorkload {
   }
 
   async #read(registry: SchemaRegistry, random: Random): Promise<void> {
-    const [history, beganMs] = [this.#history, this.#swarm.world.nowMs]
+    const history = this.#history
+    const beganMs = this.#swarm.world.nowMs
     const { versions } = history
     if (versions.length === 0 || random.below(8) === 0) return this.#list(registry, beganMs)
     const wanted = pick(random, [versions.at(-1)!, pick(random, versions)])
@@ -168,7 +171,8 @@ export class SchemaWorkload {
     const schema = recordWith('denied', 'int')
     const { id } = await this.#anyClient(random).register(UNREADABLE, schema)
     this.#history.sawSchema(id, schema.schema)
-    const [registry, isRead] = [this.#anyClient(random), random.below(2) === 0]
+    const registry = this.#anyClient(random)
+    const isRead = random.below(2) === 0
     await (isRead ? registry.getSchema(id) : registry.register(UNWRITABLE, schema))
     this.#swarm.world.fail('schemas', `Y8: a denied client ${isRead ? 'reads' : 'registers'} schema ${id}`)
   }
@@ -231,6 +235,7 @@ export function recordWith(field: string, type: string, name = 'Whole'): SchemaD
 /** Judges two results of `recordWith` without the production code. */
 function areCompatible(older: string, newer: string): boolean {
   const fieldOf = (schema: string) => (JSON.parse(schema) as { fields: [Field] }).fields[0]
-  const [before, after] = [fieldOf(older), fieldOf(newer)]
+  const before = fieldOf(older)
+  const after = fieldOf(newer)
   return before.name !== after.name || before.type[1] === after.type[1]
 }

@@ -13,7 +13,8 @@ describe('control traffic', function () {
   this.timeout(120_000)
 
   it('is about the same per broker with 12 and with 50 brokers', async () => {
-    const [small, large] = [await measureIdleTraffic(12, 2_000), await measureIdleTraffic(50, 2_000)]
+    const small = await measureIdleTraffic(12, 2_000)
+    const large = await measureIdleTraffic(50, 2_000)
     expect(large.messages).to.be.below(1.4 * small.messages)
     expect(large.bytes).to.be.below(1.2 * small.bytes)
     expect(large.pings).to.be.within(PINGS_MAX / 2, PINGS_MAX)
@@ -26,7 +27,8 @@ describe('control traffic', function () {
         expect((await measureTraffic(cluster, 1_000)).pings, when).to.be.at.most(PINGS_MAX + 1)
       }
       await weir.admin.createTopic({ name: 't', partitions: brokers })
-      const [producer, stop] = [weir.producer(), new AbortController()]
+      const producer = weir.producer()
+      const stop = new AbortController()
       const checked = expectFewPings('under load').finally(() => stop.abort())
       const write = async (partition: number) => {
         while (!stop.signal.aborted)

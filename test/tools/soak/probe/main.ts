@@ -33,7 +33,8 @@ function countDescriptors(): Pick<Usage, 'segmentFds' | 'otherFds'> {
 }
 
 function serve(path: string): void {
-  let [stalls, longestStallMs] = [0, 0]
+  let stalls = 0
+  let longestStallMs = 0
   let tickMs: number | undefined
   const tick = () => {
     const gapMs = performance.now() - tickMs!

@@ -20,7 +20,8 @@ function twoBrokers() {
   const broker = (brokerId: number) => {
     const node = network.node(`h${brokerId}:1`)
     const changes: number[][] = []
-    const [logger, metrics] = [new FakeLogger(), new FakeMetrics()]
+    const logger = new FakeLogger()
+    const metrics = new FakeMetrics()
     const quorum = {
       learnedVoters: [] as readonly NodeEndpoint[],
       suggested: [] as readonly NodeEndpoint[],

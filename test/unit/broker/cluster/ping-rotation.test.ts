@@ -15,7 +15,9 @@ const imageOf = (brokers: number) => new StateCluster().brokers(...idsUpTo(broke
 
 /** Starts twelve monitors. All but that of broker 1 ping one peer per round. */
 async function twelveBrokers(peersOfFirst = 1) {
-  const [time, image, ids] = [new FakeTime(), imageOf(12), idsUpTo(12)]
+  const time = new FakeTime()
+  const image = imageOf(12)
+  const ids = idsUpTo(12)
   const network = new FakeNetwork(time)
   const withoutController = new Set<number>()
   const monitors: PeerMonitor[] = []

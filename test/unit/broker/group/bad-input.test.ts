@@ -22,7 +22,8 @@ describe('bad input for a group coordinator', () => {
   })
 
   it('limits unused pending member ids and does not wait for them', async () => {
-    const [a, b] = [new ClassicTestMember(fixture, 'a'), new ClassicTestMember(fixture, 'b')]
+    const a = new ClassicTestMember(fixture, 'a')
+    const b = new ClassicTestMember(fixture, 'b')
     await formGroup(fixture, [a])
     const before = fixture.time.pending
     for (let index = 0; index < 10_000; index++) {

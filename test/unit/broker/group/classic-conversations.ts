@@ -16,7 +16,8 @@ async function pair(
   recorder: Recorder,
   instances: readonly (string | null)[] = [null, null]
 ): Promise<[Member, Member]> {
-  const [a, b] = [await recorder.member('a', instances[0]), await recorder.member('b', instances[1])]
+  const a = await recorder.member('a', instances[0])
+  const b = await recorder.member('b', instances[1])
   await a.enter()
   await a.sync([a])
   const joining = b.enter()
@@ -73,7 +74,8 @@ export const CLASSIC: readonly Conversation[] = [
   {
     title: 'a second member joins, and the first leaves',
     play: async (recorder) => {
-      const [a, b] = [await recorder.member('a'), await recorder.member('b')]
+      const a = await recorder.member('a')
+      const b = await recorder.member('b')
       await a.enter()
       await a.sync([a])
       const joining = b.enter()
@@ -136,7 +138,9 @@ export const CLASSIC: readonly Conversation[] = [
   {
     title: 'a member joins while the group waits for assignments',
     play: async (recorder) => {
-      const [a, b, c] = [await recorder.member('a'), await recorder.member('b'), await recorder.member('c')]
+      const a = await recorder.member('a')
+      const b = await recorder.member('b')
+      const c = await recorder.member('c')
       await a.enter()
       await a.sync([a])
       const joining = b.enter()
@@ -196,7 +200,8 @@ export const CLASSIC: readonly Conversation[] = [
   {
     title: 'incompatible protocols',
     play: async (recorder) => {
-      const [a, b] = [await recorder.member('a'), await recorder.member('b')]
+      const a = await recorder.member('a')
+      const b = await recorder.member('b')
       await a.enter({ protocolType: '' })
       await a.enter({ protocols: [] })
       await a.enter({ protocols: ['sticky', 'range'] })
@@ -220,7 +225,9 @@ export const CLASSIC: readonly Conversation[] = [
   {
     title: 'members vote for a protocol',
     play: async (recorder) => {
-      const [a, b, c] = [await recorder.member('a'), await recorder.member('b'), await recorder.member('c')]
+      const a = await recorder.member('a')
+      const b = await recorder.member('b')
+      const c = await recorder.member('c')
       await a.enter({ protocols: ['one', 'two'] })
       await a.sync([a], { protocolName: 'one' })
       const second = b.enter({ protocols: ['two', 'one'] })
@@ -403,7 +410,9 @@ export const CLASSIC: readonly Conversation[] = [
     title: 'a group is full',
     play: async (recorder) => {
       const [a, b] = await pair(recorder)
-      const [c, d, e] = [await recorder.member('c'), await recorder.member('d'), await recorder.member('e')]
+      const c = await recorder.member('c')
+      const d = await recorder.member('d')
+      const e = await recorder.member('e')
       const third = c.enter()
       await recorder.until('PreparingRebalance', 3)
       const fourth = d.enter()
@@ -418,7 +427,8 @@ export const CLASSIC: readonly Conversation[] = [
   {
     title: 'a member stops sending heartbeats',
     play: async (recorder) => {
-      const [a, b] = [await recorder.member('a'), await recorder.member('b')]
+      const a = await recorder.member('a')
+      const b = await recorder.member('b')
       await a.enter()
       await a.sync([a])
       const joining = b.enter({ sessionTimeoutMs: 2_000 })
@@ -434,7 +444,8 @@ export const CLASSIC: readonly Conversation[] = [
   {
     title: 'a member does not rejoin in time',
     play: async (recorder) => {
-      const [a, b] = [await recorder.member('a'), await recorder.member('b')]
+      const a = await recorder.member('a')
+      const b = await recorder.member('b')
       await a.enter({ rebalanceTimeoutMs: 1_500 })
       await a.sync([a])
       await b.enter({ rebalanceTimeoutMs: 1_500 })

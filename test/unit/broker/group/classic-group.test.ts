@@ -59,7 +59,8 @@ describe('a classic group', () => {
   describe('in its first rebalance', () => {
     it('extends the initial delay while more members join', async () => {
       await start({ initialRebalanceDelayMs: 3_000 })
-      const [a, b] = [member('a'), member('b')]
+      const a = member('a')
+      const b = member('b')
       const first = a.join()
       await fixture.time.advance(2_000)
       const second = b.join()
@@ -85,7 +86,9 @@ describe('a classic group', () => {
 
   it('lets existing members rejoin when it is full', async () => {
     await start({ membersMax: 2 })
-    const [a, b, c] = [member('a'), member('b'), member('c')]
+    const a = member('a')
+    const b = member('b')
+    const c = member('c')
     await joined(a, b)
     expect(codeOf(await c.join())).to.equal(ErrorCode.GROUP_MAX_SIZE_REACHED)
     const again = a.send()
@@ -104,7 +107,8 @@ describe('a classic group', () => {
   describe('with an unresponsive member', () => {
     it('removes the member when its session expires, but not while it has a pending request', async () => {
       await start()
-      const [a, b] = [member('a'), member('b')]
+      const a = member('a')
+      const b = member('b')
       await joined(a, b)
       await fixture.time.advance(6_000)
       expect(codeOf(a.heartbeat())).to.equal(0)
@@ -138,7 +142,10 @@ describe('a classic group', () => {
 
     it('removes the member after a configured grace period unless it reconnects', async () => {
       await start(GRACE)
-      const [a, b, c, d] = [member('a'), member('b'), member('c'), member('d', 'static')]
+      const a = member('a')
+      const b = member('b')
+      const c = member('c')
+      const d = member('d', 'static')
       await joined(a, b, c, d)
       for (const one of [b, c, d]) one.client.disconnect()
       c.client.reconnect()
@@ -177,7 +184,9 @@ describe('a classic group', () => {
 
     it('continues without a member that does not join or sync in time, but keeps a static member', async () => {
       await start()
-      const [a, b, c] = [member('a'), member('b'), member('c', 'static')]
+      const a = member('a')
+      const b = member('b')
+      const c = member('c', 'static')
       await joined(a, b, c)
       const again = a.send({ rebalanceTimeoutMs: 60_000 })
       for (let elapsed = 0; elapsed < 60_000; elapsed += 5_000) {
@@ -195,7 +204,8 @@ describe('a classic group', () => {
   describe('whose static member restarts', () => {
     async function restartWith(topics: readonly string[]): Promise<{ readonly other: number; readonly join: number }> {
       await start()
-      const [a, b] = [member('a'), member('b', 'static')]
+      const a = member('a')
+      const b = member('b', 'static')
       await joined(a, b)
       const metadata = writeConsumerSubscription({ topics, userData: Buffer.from('differs after each start') })
       const joining = member('b', 'static').join({ protocols: [{ name: 'range', metadata }] })
@@ -218,7 +228,8 @@ describe('a classic group', () => {
   describe('with cooperative rebalancing', () => {
     it('starts another rebalance when a member rejoins after revoking partitions', async () => {
       await start()
-      const [a, b] = [member('a'), member('b')]
+      const a = member('a')
+      const b = member('b')
       await joined(a, b)
       const owns = (text: string) => ({ protocols: [{ name: 'range', metadata: Buffer.from(text) }] })
       const changed = b.send(owns('fewer'))
@@ -244,15 +255,13 @@ describe('a classic group', () => {
       fixture.releaseReplicas()
       expect(codeOf(await syncing)).to.equal(0)
       fixture.holdReplicas()
-      const [commit, fetch] = [
-        a.commit(5),
-        fixture.groups.fetchOffsets({
-          groupId: 'g',
-          memberId: null,
-          memberEpoch: -1,
-          partitions: null
-        })
-      ]
+      const commit = a.commit(5)
+      const fetch = fixture.groups.fetchOffsets({
+        groupId: 'g',
+        memberId: null,
+        memberEpoch: -1,
+        partitions: null
+      })
       expect(await isSettled(Promise.race([commit, fetch]))).to.equal(false)
       fixture.releaseReplicas()
       expect(codeOf(await commit)).to.equal(0)
@@ -284,10 +293,13 @@ describe('a classic group', () => {
 
     it('redirects pending requests to the next coordinator, where the members continue', async () => {
       await start()
-      const [a, b, c] = [member('a'), member('b'), member('c')]
+      const a = member('a')
+      const b = member('b')
+      const c = member('c')
       await joined(a, b)
       await a.commit(7)
-      const [joining, again] = [c.join(), a.send()]
+      const joining = c.join()
+      const again = a.send()
       await fixture.time.settle()
       fixture.holdReplicas()
       const committing = a.commit(8)

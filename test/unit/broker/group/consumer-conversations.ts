@@ -133,7 +133,8 @@ export const CONSUMER: readonly Conversation[] = [
     title: 'partitions move from one consumer to another',
     only: 'newest',
     play: async (recorder) => {
-      const [a, b] = [await ConsumerMember.of(recorder, 'a'), await ConsumerMember.of(recorder, 'b')]
+      const a = await ConsumerMember.of(recorder, 'a')
+      const b = await ConsumerMember.of(recorder, 'b')
       await a.join({ serverAssignor: 'range' })
       await a.confirm()
       await b.join({ serverAssignor: 'range' })

@@ -89,7 +89,8 @@ describe('a consumer group whose heartbeat responses are lost', () => {
 
   /** Creates a group in which `a` owns all partitions and `b` has just joined. */
   async function pair(): Promise<readonly [TerseMember, TerseMember]> {
-    const [a, b] = [new TerseMember(fixture, 'a'), new TerseMember(fixture, 'b')]
+    const a = new TerseMember(fixture, 'a')
+    const b = new TerseMember(fixture, 'b')
     await expectConvergence([a])
     await b.heartbeat()
     return [a, b]

@@ -10,7 +10,8 @@ function windowOf(max: number, stored: RateRecord | null = null) {
   const time = { ms: 0, wallStepMs: 0 }
   const clock = clockOf({ monotonicMs: () => time.ms, wallMs: () => time.ms + time.wallStepMs })
   const window = new RateWindow(clock, stored)
-  let [grants, granted] = [0, 0]
+  let grants = 0
+  let granted = 0
   return {
     time,
     window,

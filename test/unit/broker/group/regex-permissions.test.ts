@@ -101,7 +101,8 @@ describe('regex subscriptions under ACLs', () => {
 
   it('keeps assignments and epochs through a failover, and still applies the ACLs', async () => {
     await change('acl', 'bob', 'b')
-    const [alice, bob] = [await join('alice'), await join('bob')]
+    const alice = await join('alice')
+    const bob = await join('bob')
     await settleMembers([alice, bob])
     const { epoch } = alice
     await fixture.failOver()

@@ -19,7 +19,8 @@ import { failOnInternalError, FakeLogger, noMetrics } from '../../../support/fak
 import { FakeTime } from '../../../support/fake-time.ts'
 import { CoordinatorFixture, SETTINGS } from './coordinator-fixture.ts'
 
-const [OLD_ID, NEW_ID] = ['1'.repeat(32), '2'.repeat(32)]
+const OLD_ID = '1'.repeat(32)
+const NEW_ID = '2'.repeat(32)
 const DELETE: MetadataRecord = { kind: 'removeTopic', topicId: OLD_ID }
 const RECREATE = [DELETE, ...topic(NEW_ID, 't', [1])]
 const PRODUCER = { producerId: 7, producerEpoch: 0 }

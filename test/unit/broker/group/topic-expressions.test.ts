@@ -26,7 +26,8 @@ describe('a subscription by regular expression', () => {
   }
 
   it('matches whole names, and no internal topic', async () => {
-    const [a, all] = [subscribed('a', 'a-.'), subscribed('all', '.*')]
+    const a = subscribed('a', 'a-.')
+    const all = subscribed('all', '.*')
     await a.join()
     expect(topics(a)).to.deep.equal(['a-1', 'a-2'])
     await all.join()

@@ -77,7 +77,8 @@ const peers = new WeakMap<Layout, PartitionLog>()
 /** Asserts that a corrupt replica equals an intact one after it has been read, repaired, and has caught up. */
 async function expectRestored(layout: Layout, ...flips: readonly Flip[]): Promise<void> {
   const why = JSON.stringify({ ...layout, flips })
-  const [peer, log] = [peers.get(layout) ?? (await reopened(layout)), await reopened(layout, ...flips)]
+  const peer = peers.get(layout) ?? (await reopened(layout))
+  const log = await reopened(layout, ...flips)
   peers.set(layout, peer)
   expect(log.logEndOffset, why).to.be.at.least(layout.recoveryPoint ?? peer.logEndOffset)
   for (let offset = log.logStartOffset; offset < log.logEndOffset; offset++) {

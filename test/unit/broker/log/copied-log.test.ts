@@ -89,7 +89,8 @@ describe('a log with copied batches', () => {
   })
 
   it('lets a follower find the start of an epoch that begins with a gap', async () => {
-    const [{ log }, { log: follower }] = [await openProtected(), await openProtected()]
+    const { log } = await openProtected()
+    const { log: follower } = await openProtected()
     copy(log, batch(0))
     log.beginEpoch(1)
     valueOf(log.appendCopied(batch(20), 1))
@@ -114,7 +115,8 @@ describe('a log with copied batches', () => {
   }
 
   it('detects and repairs a base offset that has moved within a gap', async () => {
-    const [{ disk, manager, time }, { log: peer }] = [await openWithGaps(), await openWithGaps()]
+    const { disk, manager, time } = await openWithGaps()
+    const { log: peer } = await openWithGaps()
     await time.result(manager.close(1))
     const path = `${DIR}/${'0'.repeat(20)}.log`
     flip({ disk }, path, [...batchesIn(disk.copyOf(path))][3]! + 7)
@@ -158,7 +160,8 @@ describe('a log with copied batches', () => {
   })
 
   it('tells a new replica about an open transaction whose batches are deleted', async () => {
-    const [{ log }, { log: replica, time }] = [await openProtected(), await openProtected()]
+    const { log } = await openProtected()
+    const { log: replica, time } = await openProtected()
     copy(log, batch(0, inTransaction(3, 0)), batch(0))
     await time.result(replica.truncation.truncateFullyAndStartAt(1))
     await time.result(replica.producers.adopt(log.producers.snapshotBefore(1)))

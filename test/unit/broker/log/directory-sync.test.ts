@@ -50,7 +50,8 @@ describe('DirectorySync', () => {
       },
       '/data'
     )
-    const [a, b] = [failureOf(shared.sync()), failureOf(shared.sync())]
+    const a = failureOf(shared.sync())
+    const b = failureOf(shared.sync())
     expect([await a, await b].map((error) => (error as DiskError).code)).to.deep.equal(['EIO', 'EIO'])
     await shared.sync()
     expect(tries).to.equal(2)

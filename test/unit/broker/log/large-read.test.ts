@@ -21,7 +21,8 @@ const manyBatches = () => Array.from({ length: BATCHES }, (_, index) => batch(BA
 describe('a read of very many batches', () => {
   for (const count of [999, 1_000, 1_001, 2_000, BATCHES]) {
     it(`returns exactly the ${count} batches that fit`, async () => {
-      const [time, batches] = [new FakeTime(), manyBatches()]
+      const time = new FakeTime()
+      const batches = manyBatches()
       const { segment } = await segmentOf(await diskWithDir(), batches)
       for (const limit of [{ endOffset: BASE + count }, { maxBytes: (count + 1) * BATCH_BYTES - 1 }]) {
         const read = await time.result(Promise.resolve(segment.read({ ...ALL, ...limit }, undefined, time)))
@@ -32,7 +33,8 @@ describe('a read of very many batches', () => {
   }
 
   it('stops before a corrupt batch that it finds after yielding', async () => {
-    const [time, batches] = [new FakeTime(), manyBatches()]
+    const time = new FakeTime()
+    const batches = manyBatches()
     batches[1_500]![BATCH_BYTES - 2]! ^= 1
     const { segment } = await segmentOf(await diskWithDir(), batches)
     const { nextOffset } = await time.result(Promise.resolve(segment.read(ALL, undefined, time)))

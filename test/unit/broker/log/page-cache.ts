@@ -22,7 +22,9 @@ export class PageCache {
 
   /** Replaces methods of `disk`, so it must not have open files. */
   constructor(disk: MemoryDisk) {
-    const [openNow, createNow, rename] = [disk.openNow.bind(disk), disk.createNow.bind(disk), disk.rename.bind(disk)]
+    const openNow = disk.openNow.bind(disk)
+    const createNow = disk.createNow.bind(disk)
+    const rename = disk.rename.bind(disk)
     const open = (path: string, openFile: () => DiskFile) => {
       this.#inodes.add(path)
       return this.#track(openFile(), path)

@@ -168,7 +168,8 @@ describe('purging tombstones and markers', () => {
       const request = orders({ compaction: COMPACTION, segmentBytes: 100 })
       const stateOf = async (log: PartitionLog) =>
         `[${await contentOf(log)}] in epoch ${log.epochs.latestEpoch}, cleaned to ${log.compaction.cleanedOffset}`
-      const [unchanged, empty] = ['[b c a] in epoch 0, cleaned to 5', '[] in epoch -1, cleaned to 0']
+      const unchanged = '[b c a] in epoch 0, cleaned to 5'
+      const empty = '[] in epoch -1, cleaned to 0'
       const crash = async (at: number) => {
         const fixture = createDataDirFixture()
         const first = await fixture.open()

@@ -32,7 +32,8 @@ class BadSectorDisk extends MemoryDisk {
 
   override openNow(path: string, create = false): DiskFile {
     const file = super.openNow(path, create)
-    const [read, readNow] = [file.read.bind(file), file.readNow.bind(file)]
+    const read = file.read.bind(file)
+    const readNow = file.readNow.bind(file)
     const check = (into: Uint8Array, from: number) => {
       const position = this.bad?.path === path ? this.bad.position : -1
       if (from <= position && position < Math.min(from + into.length, file.size()))

@@ -190,7 +190,8 @@ describe('segment, open', () => {
   }
 
   it('continues indexing as if it had not been closed', async () => {
-    const [one, other] = [await diskWithDir(), await diskWithDir()]
+    const one = await diskWithDir()
+    const other = await diskWithDir()
     const batches = chain(...Array.from({ length: 12 }, (_, index) => ({ timestamp: 1000 + index })))
     await segmentOf(one, batches, { indexIntervalBytes: 200 })
     const first = await segmentOf(other, batches.slice(0, 5), { indexIntervalBytes: 200 })
@@ -267,7 +268,8 @@ describe('segment, open', () => {
   ]
   for (const [what, corrupt] of corruptions) {
     it(`needs recovery with ${what}, and recovery repairs it`, async () => {
-      const [disk, sound] = [await diskWithDir(), await diskWithDir()]
+      const disk = await diskWithDir()
+      const sound = await diskWithDir()
       await (await segmentOf(disk, THREE)).segment.syncIndexes()
       await corrupt(disk)
       const segment = await Segment.open(segmentOptions(disk))
@@ -401,7 +403,8 @@ describe('segment, recover', () => {
     await disk.syncDir('/')
     await disk.syncDir('/data')
     segment.sealIndexes()
-    const [index, timeIndex] = [disk.copyOf(INDEX), disk.copyOf(TIME_INDEX)]
+    const index = disk.copyOf(INDEX)
+    const timeIndex = disk.copyOf(TIME_INDEX)
     await segment.recover()
     disk.losePower()
     expect(disk.copyOf(LOG)).to.deep.equal(concat(...THREE, late))
@@ -410,7 +413,8 @@ describe('segment, recover', () => {
   })
 
   it('accepts appends afterwards and matches a segment that was never corrupt', async () => {
-    const [disk, sound] = [await diskWithDir(), await diskWithDir()]
+    const disk = await diskWithDir()
+    const sound = await diskWithDir()
     await segmentOf(disk, THREE.slice(0, 2))
     disk.put(LOG, concat(THREE[0]!, THREE[1]!, THREE[2]!.subarray(0, 40)))
     const segment = await Segment.open(segmentOptions(disk))
@@ -575,7 +579,8 @@ describe('segment, truncate', () => {
       )
       const ends = [103, 105, 106, 110]
       for (let offset = 99; offset <= 111; offset++) {
-        const [disk, sound] = [await diskWithDir(), await diskWithDir()]
+        const disk = await diskWithDir()
+        const sound = await diskWithDir()
         const { segment } = await segmentOf(disk, batches, { indexIntervalBytes })
         segment.sealIndexes()
         const kept = batches.filter((_, index) => ends[index]! <= offset)

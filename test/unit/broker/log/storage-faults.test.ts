@@ -246,10 +246,8 @@ describe('partition log, storage faults', () => {
   it('does not affect other logs, and writes no clean-shutdown file', async () => {
     const fixture = createDataDirFixture()
     const manager = await fixture.open()
-    const [bad, good] = [
-      await manager.open(orders({ flushMode: 'sync' }, undefined, 0)),
-      await manager.open(orders({ flushMode: 'sync' }, undefined, 1))
-    ]
+    const bad = await manager.open(orders({ flushMode: 'sync' }, undefined, 0))
+    const good = await manager.open(orders({ flushMode: 'sync' }, undefined, 1))
     fixture.disk.failNext('sync', /orders-0\/.*\.log$/, 'EIO')
     append(bad)
     append(good)

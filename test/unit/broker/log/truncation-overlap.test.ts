@@ -9,7 +9,10 @@ import { cleanerOf, createLogFixture, quickDisk, readAll } from './log-fixture.t
 
 const COMPACTION = { minDirtyRatio: 0, minLagMs: 0, maxLagMs: 0, deleteRetentionMs: 1_000 }
 const LIMITS = { mapBytesMax: 2 ** 16, ioBytesPerSecond: Infinity, minFreeBytes: 0 }
-const [COMMITTED, ABORTED, OPEN, UNREPLICATED] = [0, 1, 3, 4]
+const COMMITTED = 0
+const ABORTED = 1
+const OPEN = 3
+const UNREPLICATED = 4
 
 function record(key: string, options: BatchOptions = {}): Uint8Array {
   return buildBatch([{ key: Buffer.from(key), value: Buffer.from('v'), headers: [], timestamp: 1 }], options)

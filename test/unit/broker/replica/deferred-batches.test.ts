@@ -19,7 +19,8 @@ import { fakeData } from '../../../support/fake-ports.ts'
 import { FakeTime } from '../../../support/fake-time.ts'
 import { brokers, start, topic, type ReplicaFixture } from './replica-fixture.ts'
 
-const [TOPIC_ID, NEW_TOPIC_ID] = ['1'.repeat(32), '2'.repeat(32)]
+const TOPIC_ID = '1'.repeat(32)
+const NEW_TOPIC_ID = '2'.repeat(32)
 const MIB = 2 ** 20
 
 function zeros(bytes: number, options: Parameters<typeof buildBatch>[1] = {}): Uint8Array {
@@ -219,7 +220,8 @@ describe('a batch that is expensive to validate', () => {
 
   it('is dropped when its request times out during validation in the worker thread', async () => {
     const requestTime = new FakeTime()
-    const [started, validated] = [deferred<void>(), deferred<undefined>()]
+    const started = deferred<void>()
+    const validated = deferred<undefined>()
     const validationQueue = new ValidationQueue(time, () => {
       started.resolve()
       return validated.promise

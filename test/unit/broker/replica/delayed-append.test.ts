@@ -14,7 +14,8 @@ import { fakeData } from '../../../support/fake-ports.ts'
 import { FakeTime } from '../../../support/fake-time.ts'
 import { brokers, start, topic, type ReplicaFixture } from './replica-fixture.ts'
 
-const [TOPIC_ID, NEW_TOPIC_ID] = ['1'.repeat(32), '2'.repeat(32)]
+const TOPIC_ID = '1'.repeat(32)
+const NEW_TOPIC_ID = '2'.repeat(32)
 const PARTITION = { topic: 't', partition: 0 }
 
 describe('a delayed append', () => {
@@ -104,7 +105,8 @@ describe('a delayed append', () => {
   })
 
   it('is rejected after an abort even while a batch of another epoch is being verified', async () => {
-    const [late, zombie] = [send(0, 1), send(0, 0)]
+    const late = send(0, 1)
+    const zombie = send(0, 0)
     abort({ producerEpoch: 1 })
     expect(await verified(late, zombie)).to.deep.equal(['INVALID_TXN_STATE', 'INVALID_PRODUCER_EPOCH'])
   })

@@ -174,7 +174,8 @@ describe('a large gRPC Produce', () => {
       )
       return response.partitions[0]!.status!.code
     }
-    const [large, small] = [oneRecord(2 ** 21, 'gzip'), oneRecord(1)]
+    const large = oneRecord(2 ** 21, 'gzip')
+    const small = oneRecord(1)
     Object.defineProperty(service.replicas, 'recompress', { value: () => Promise.reject(new Error('out of memory')) })
     expect([await send(0, large), await send(1, small), await send(0, small), await send(1, small)]).to.deep.equal([
       ErrorCode.KAFKA_STORAGE_ERROR,

@@ -181,7 +181,8 @@ describe('a mirrored partition', () => {
   for (const trigger of ['a write', 'an ISR check']) {
     it(`aborts them at ${trigger} if the disk was full at the promotion`, async () => {
       await copy(batch(40, inTransaction(5, 0)))
-      const [{ log }, { replicas }] = [pair.replica(1), pair.brokers[0]!]
+      const { log } = pair.replica(1)
+      const { replicas } = pair.brokers[0]!
       log.health.admitProduced = () => fault('KAFKA_STORAGE_ERROR', 'the disk is full')
       await promote(1)
       await pair.time.advance(1_000)

@@ -12,7 +12,8 @@ describe('the read pacer', () => {
   it('runs at most 32 lookups at a time, and continues after one fails', async () => {
     const time = new FakeTime()
     const paced = readPacer({ clock: time, timers: time })
-    let [running, peak] = [0, 0]
+    let running = 0
+    let peak = 0
     const lookUp = async (index: number) => {
       peak = Math.max(peak, ++running)
       await sleep(time, 10)

@@ -89,7 +89,8 @@ describe('the survey of a restarted Raft node', () => {
   })
 
   it('does not delay a sole voter, or a node whose peers run an older release', () => {
-    const [sole, upgraded] = [restarted({ voters: [1] }), restarted()]
+    const sole = restarted({ voters: [1] })
+    const upgraded = restarted()
     sole.campaign()
     expect(sole.role).to.equal('leader')
     upgraded.skipSurvey()

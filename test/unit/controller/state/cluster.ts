@@ -194,7 +194,8 @@ export function registration(id: number): CommandOf<'registerBroker'> {
 export function cutsOf(cuts: string): Pick<Observations, 'disconnections'> {
   const disconnections = new Map<number, number[]>()
   for (const pair of cuts.match(/\d\d/g) ?? []) {
-    const [a, b] = [Number(pair[0]), Number(pair[1])]
+    const a = Number(pair[0])
+    const b = Number(pair[1])
     disconnections.set(a, [...(disconnections.get(a) ?? []), b]).set(b, [...(disconnections.get(b) ?? []), a])
   }
   return { disconnections }

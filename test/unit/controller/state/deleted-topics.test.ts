@@ -18,7 +18,8 @@ const UNDELETE = { kind: 'undeleteTopic', name: 't', topicId: '', force: false, 
 
 function deleted(replicas = [1, 2, 3], isr = replicas) {
   const cluster = new StateCluster().brokers(1, 2, 3, 4).topic(replicas, isr)
-  const [before, topicId] = [cluster.image, cluster.topicId()]
+  const before = cluster.image
+  const topicId = cluster.topicId()
   cluster.run(DELETE)
   return { before, cluster, topicId }
 }

@@ -70,7 +70,8 @@ describe('brokers that share a host', () => {
   }
 
   it('get new replicas while their host is down, but not while it is being decommissioned', () => {
-    const [down, leaving] = [start('aabbcc'), start('aabbcc')]
+    const down = start('aabbcc')
+    const leaving = start('aabbcc')
     for (const id of [5, 6]) down.fence(id)
     leaving.run({ kind: 'decommissionBroker', brokerId: -1, host: 'c', moves: [] })
     for (const cluster of [down, leaving]) cluster.create('t', { partitions: 6 })

@@ -108,7 +108,8 @@ describe('settings that delete data', () => {
 
   it('change on a running broker when a broker without any settings registers', () => {
     const file = { 'offsets.retention.minutes': '5' }
-    const [cluster, live] = [new StateCluster().brokers(1), liveConfig(file)]
+    const cluster = new StateCluster().brokers(1)
+    const live = liveConfig(file)
     publish(cluster, 1, file)
     live.update(cluster.image, 1)
     expect(live.values['offsets.retention.minutes']).to.equal(5)
@@ -173,7 +174,8 @@ describe('a change without effect', () => {
 
   it('is logged once if it is in a file', () => {
     const warnings: unknown[] = []
-    const [cluster, live] = [new StateCluster().brokers(1), liveConfig({ 'log.retention.hours': '9' }, warnings)]
+    const cluster = new StateCluster().brokers(1)
+    const live = liveConfig({ 'log.retention.hours': '9' }, warnings)
     alter(cluster, '', { [RETENTION]: '5' })
     live.update(cluster.image, 1)
     live.update(cluster.brokers(2).image, 1)

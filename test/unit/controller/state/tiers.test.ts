@@ -149,7 +149,8 @@ describe('the settings of a tiered topic', () => {
   })
 
   it('allow compaction only after the tier was given up and emptied', () => {
-    const [cluster, compact] = [new TierCluster().tiered(), { 'cleanup.policy': 'delete,compact' }]
+    const cluster = new TierCluster().tiered()
+    const compact = { 'cleanup.policy': 'delete,compact' }
     expect(cluster.set({ 'remote.storage.enable': 'false' })).to.include('deletes the records')
     expect(cluster.set(DISABLE)).to.equal('')
     expect(cluster.set(compact)).to.include('both compacted and tiered')

@@ -45,7 +45,8 @@ describe('the installed command @slow', () => {
   })
 
   it('keeps an inherited file open, because it may carry the lock of a supervisor', () => {
-    const [lock, preload] = [join(dir(), 'lock'), join(dir(), 'inode.cjs')]
+    const lock = join(dir(), 'lock')
+    const preload = join(dir(), 'inode.cjs')
     writeFileSync(preload, `process.on('exit', () => console.log(require('node:fs').fstatSync(9).ino))`)
     const fd = openSync(lock, 'w')
     const { stdout } = spawnSync(COMMAND, ['broker', '--config', 'missing.yaml'], {

@@ -103,7 +103,9 @@ describe('the brokers of a host', () => {
       cgroupMemoryLimit((path) =>
         path === '/proc/self/cgroup' ? own : (files[path.replace('/sys/fs/cgroup/', '')] ?? '')
       )
-    const [none, small, large] = ['9223372036854771712\n', `${GIB / 2}\n`, `${GIB}\n`]
+    const none = '9223372036854771712\n'
+    const small = `${GIB / 2}\n`
+    const large = `${GIB}\n`
     expect([
       limit('0::/a/b\n', { 'a/b/memory.max': 'max\n', 'a/memory.max': small }),
       limit('0::/a/b\n', { 'a/b/memory.max': large, 'a/memory.high': small }),

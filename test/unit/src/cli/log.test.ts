@@ -157,7 +157,8 @@ describe('weir log', () => {
   }
 
   it('skips the segments that a copy in two passes has brought back', async () => {
-    const [broker, copied] = [dir(), dir()]
+    const broker = dir()
+    const copied = dir()
     const { log, logs } = await openLog(broker, true)
     logs.enableSegmentLists()
     for (let offset = 0; offset < 30; offset++) log.append(buildBatch([record(offset)]), 0)
@@ -174,7 +175,8 @@ describe('weir log', () => {
 
   for (const gap of [Infinity, 1, 0]) {
     it(`skips revived segments that start up to ${gap} offsets after the end of a crashed log`, async () => {
-      const [broker, copied] = [dir(), dir()]
+      const broker = dir()
+      const copied = dir()
       const { log, logs } = await openLog(broker, true)
       logs.enableSegmentLists()
       for (let offset = 0; offset < 30; offset++) log.append(buildBatch([record(offset)]), 0)

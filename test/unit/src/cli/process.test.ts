@@ -134,7 +134,8 @@ describe('weir as a process @slow', () => {
     const {
       controllers: [ports]
     } = await freePorts({ controllers: 1, brokers: 0 })
-    const [address, http] = [`127.0.0.1:${ports!.grpc}`, `127.0.0.1:${ports!.http}`]
+    const address = `127.0.0.1:${ports!.grpc}`
+    const http = `127.0.0.1:${ports!.http}`
     const location = dir()
     const config = join(location, 'config.json')
     mkdirSync(join(location, 'data'))

@@ -112,7 +112,8 @@ describe('global options', () => {
     const before = process.env['WEIR_BOOTSTRAP']
     process.env['WEIR_BOOTSTRAP'] = 'env:1'
     try {
-      const [one, two] = [new FakeWeir(topics), new FakeWeir(topics)]
+      const one = new FakeWeir(topics)
+      const two = new FakeWeir(topics)
       await run(COMMANDS, ['topic', 'list'], { weir: one })
       await run(COMMANDS, ['topic', 'list', '--bootstrap', 'opt:2'], { weir: two })
       expect([one.connectedWith?.bootstrap, two.connectedWith?.bootstrap]).to.deep.equal([['env:1'], ['opt:2']])

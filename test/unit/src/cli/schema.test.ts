@@ -15,7 +15,8 @@ import { scratch } from '../../../support/scratch.ts'
 import { run, type CommandResult, type FakeEnvironment } from './fake-process.ts'
 
 const BIG = '9007199254740993'
-const [FIRST, SECOND] = [`{"id":${BIG},"name":"Zoë"}`, '{"id":2,"name":"007"}']
+const FIRST = `{"id":${BIG},"name":"Zoë"}`
+const SECOND = '{"id":2,"name":"007"}'
 const ROWS = `${FIRST}\n${SECOND}\n`
 const avro = (...more: object[]) =>
   JSON.stringify({
@@ -333,7 +334,8 @@ describe('schemas on the command line @slow', function () {
       'schema register events -',
       'syntax = "proto3"; package p; message Paid { int32 id = 1; } message Refunded { int32 id = 1; }'
     )
-    const [schemas, line] = ['--jsonl --schema events --key-schema events', '{"key":{"id":1},"value":{"id":2}}']
+    const schemas = '--jsonl --schema events --key-schema events'
+    const line = '{"key":{"id":1},"value":{"id":2}}'
     const topic = await produce(`${schemas} --schema-message Refunded`, line)
     await weir(`produce ${topic} ${schemas} --key-schema-message Refunded`, line)
     const decoded = await decode(topic, '--format json')
@@ -353,7 +355,8 @@ describe('schemas on the command line @slow', function () {
   })
 
   it('names the option or command that corrects a common mistake', async () => {
-    const [values, keys] = [await produce('--schema avro', FIRST), await produce('--key-schema string --key a', 'x')]
+    const values = await produce('--schema avro', FIRST)
+    const keys = await produce('--key-schema string --key a', 'x')
     for (const [command, input, code, hint] of [
       [`consume ${values} --until end --grep ${BIG}`, '', 0, 'add --decode'],
       [`consume ${keys} --until end --key a`, '', 0, 'add --decode'],

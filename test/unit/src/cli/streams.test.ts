@@ -58,7 +58,8 @@ describe('weir produce', () => {
   })
 
   it('adds a due time with --delay, unless it is malformed or beyond the retention', async () => {
-    const [weir, startMs] = [new FakeWeir(), Date.now()]
+    const weir = new FakeWeir()
+    const startMs = Date.now()
     expect((await produce(weir, ['--delay', 'soon'], 'a')).err).to.contain('invalid delay')
     expect((await produce(weir, ['--delay', '8d'], 'b')).err).to.contain('retention.ms=604800000')
     await produce(weir, ['--delay', '2d', '-H', 'h=1'], 'c')

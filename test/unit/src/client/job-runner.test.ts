@@ -58,7 +58,8 @@ describe('JobRunner', () => {
   })
 
   it('keeps an ordered job that has timed out until its handler finishes', async () => {
-    const [release, job] = [deferred<void>(), jobOf(0, { ordered: true })]
+    const release = deferred<void>()
+    const job = jobOf(0, { ordered: true })
     runnerOf(() => release.promise, { timeoutMs: 100 }).add([job])
     await time.advance(60_000)
     expect([job.job.signal.aborted, outcomes]).to.deep.equal([true, []])

@@ -174,7 +174,8 @@ describe('a record filter', () => {
   }
 
   it('reads past a million levels of nesting and a number with a million digits', () => {
-    const [deep, zeros] = ['['.repeat(1e6) + ']'.repeat(1e6), '0'.repeat(1e6)]
+    const deep = '['.repeat(1e6) + ']'.repeat(1e6)
+    const zeros = '0'.repeat(1e6)
     expect(holds('b=1', `{"a":${deep},"b":1}`)).to.equal(true)
     expect(holds('a[*][*]=1', `{"a":${deep.slice(0, 1e6)}`)).to.equal(false)
     expect(holds('a>1', `{"a":1.${zeros}1}`)).to.equal(true)

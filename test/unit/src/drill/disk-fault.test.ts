@@ -75,12 +75,10 @@ describe('the faults of the disk-fault drill', () => {
 
 describe('the checks of the disk-fault drill', () => {
   const record = (offset: number, key: string, value: string | null) => ({ offset, key, value, timestamp: 1 })
-  const [old, latest, deleted, tombstone] = [
-    record(0, 'a', '1'),
-    record(1, 'a', '2'),
-    record(2, 'b', '3'),
-    record(3, 'b', null)
-  ]
+  const old = record(0, 'a', '1')
+  const latest = record(1, 'a', '2')
+  const deleted = record(2, 'b', '3')
+  const tombstone = record(3, 'b', null)
   const all = [old, latest, deleted, tombstone]
   const cases: readonly (readonly [string, TopicKind, readonly LogRecord[], readonly string[]])[] = [
     ['accept a complete log', 'plain', all, []],
@@ -106,7 +104,8 @@ describe('the checks of the disk-fault drill', () => {
 
 describe('a flipped entry count in a checkpoint', () => {
   it('is repaired once the file has that many entries', () => {
-    const [path, flipped] = ['t-0/leader-epoch-checkpoint', '0\n3\n0 1\n3 35\n']
+    const path = 't-0/leader-epoch-checkpoint'
+    const flipped = '0\n3\n0 1\n3 35\n'
     const writes = new Map([[path, Buffer.from(flipped)]])
     const changes = [{ fault: 'flip', path, removes: false, writes, description: '' }] as const
     expect(stillFlipped(changes, () => Buffer.from(flipped))).to.deep.equal([path])

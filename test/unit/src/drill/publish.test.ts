@@ -13,7 +13,8 @@ describe('the verdict of the publish drill', () => {
   const script = DRILLS.find(({ name }) => name === 'publish')!
   const [key, partition] = [...JAVA_PARTITIONS][0]!
   const at = (offset: number, value: string): PlacedRecord => ({ key, value, partition, offset })
-  const [a, b] = [at(0, 'a'), at(1, 'b')]
+  const a = at(0, 'a')
+  const b = at(1, 'b')
   const misplaced = [{ ...a, partition: partition + 1 }]
   const counts = { calls: 2, retriedCalls: 1, incompleteCalls: {} }
   const outage = { unavailableMs: script.limitMs, catchUpMs: 0, hasRetriedCall: true, hasReopenedStream: true }

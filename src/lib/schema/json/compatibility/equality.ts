@@ -40,7 +40,8 @@ export class Equality {
     const pairs = new Map<string, Pair>()
     const canBeEqual = (x: SchemaNode, y: SchemaNode, parent?: Pair): boolean => {
       this.#budget.spend(2)
-      const [a, b] = [this.#outlineOf(x), this.#outlineOf(y)]
+      const a = this.#outlineOf(x)
+      const b = this.#outlineOf(y)
       if (a.shape !== b.shape || a.children.length === 0) return a.shape === b.shape
       this.#budget.spend(8)
       const key = `${a.id} ${b.id}`

@@ -85,7 +85,9 @@ export class ObjectRules {
   }
 
   #comparePresence(declared: ReadonlySet<string>): Findings {
-    const [comparison, reader, writer] = [this.#comparison, this.#reader, this.#writer]
+    const comparison = this.#comparison
+    const reader = this.#reader
+    const writer = this.#writer
     const present = new Set(writer.flatMap((node) => node.required))
     const hasDefault = (name: string) =>
       withParts([reader.properties.get(name) ?? ANYTHING]).some((node) => node.hasDefault)

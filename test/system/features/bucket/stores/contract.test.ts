@@ -17,7 +17,8 @@ describeOnStores('a bucket', (server, kind) => {
   const newDir = scratch('credentials')
 
   it('returns whole objects and ranges, and tells a missing object from a short one', async () => {
-    const [bucket, content] = [open(server()), randomBytes(9_000_000)]
+    const bucket = open(server())
+    const content = randomBytes(9_000_000)
     await bucket.put('large/object', [content.subarray(0, 10), content.subarray(10)])
     expect(await bucket.get('large/object', (bytes) => content.equals(bytes))).to.equal(true)
     for (const [position, length] of [

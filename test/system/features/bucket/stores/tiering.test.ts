@@ -26,7 +26,9 @@ const FREQUENT = {
   'offsets.topic.num.partitions': '1',
   'transaction.state.log.num.partitions': '1'
 }
-const [TRANSACTIONS, RECORDS, VALUE_BYTES] = [20, 3, 100_000]
+const TRANSACTIONS = 20
+const RECORDS = 3
+const VALUE_BYTES = 100_000
 /** `write` fills more than this many offsets of sealed segments. */
 const SEALED_OFFSETS = 50
 const FIRST_MS = Date.now() - 60_000

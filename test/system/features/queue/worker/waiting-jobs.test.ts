@@ -131,7 +131,9 @@ describe('a queue with waiting jobs', () => {
   })
 
   it('keeps a redriven backlog whose originals are gone when ordering is enabled', async () => {
-    const [queue, { admin }, count] = [await createQueue(), fixture.weir, 4_100]
+    const queue = await createQueue()
+    const { admin } = fixture.weir
+    const count = 4_100
     await using producer = fixture.weir.producer()
     const headers = { 'weir.deliver.at': 'soon' }
     await Promise.all(numbers(count).map((value) => producer.send({ topic: queue.name, value, headers })))

@@ -251,8 +251,11 @@ describe('the Queues.Work stream at feature level 2', () => {
 
   it('moves an SDK worker to another broker, where a lost job still occupies its slot', async () => {
     const queue = await createQueue({ values: numbers(20), replicas: [1, 2, 3] })
-    const [stuck, release] = [deferred<Job>(), deferred<void>()]
-    let [started, running, most] = [0, 0, 0]
+    const stuck = deferred<Job>()
+    const release = deferred<void>()
+    let started = 0
+    let running = 0
+    let most = 0
     const handler = async (job: Job) => {
       if (++started === 1) stuck.resolve(job)
       most = Math.max(most, ++running)

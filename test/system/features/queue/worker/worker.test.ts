@@ -53,7 +53,8 @@ describe('worker', () => {
   it('never runs more handlers than `concurrency`', async () => {
     const queue = await createQueue({ partitions: 3, values: numbers(100) })
     const full = deferred<void>()
-    let [running, most] = [0, 0]
+    let running = 0
+    let most = 0
     const handler = async () => {
       most = Math.max(most, ++running)
       if (running === 7) full.resolve()
@@ -179,7 +180,9 @@ describe('worker', () => {
   it('lets handlers use a producer while their connection is closing', async () => {
     const queue = await createQueue({ values: ['first'] })
     const weir = await fixture.cluster.connect()
-    const [producer, started, release] = [weir.producer(), deferred<void>(), deferred<void>()]
+    const producer = weir.producer()
+    const started = deferred<void>()
+    const release = deferred<void>()
     weir.worker({ topics: [queue.name], group: queue.name }, async () => {
       started.resolve()
       await release.promise

@@ -37,7 +37,8 @@ describe("the schema registry's port", () => {
   let url: string
 
   beforeEach(async () => {
-    const [own, listen] = [`127.0.0.1:${await reservations.reserve()}`, `127.0.0.1:${await reservations.reserve()}`]
+    const own = `127.0.0.1:${await reservations.reserve()}`
+    const listen = `127.0.0.1:${await reservations.reserve()}`
     const required = { 'node.id': '1', 'cluster.id': 'c', listen, 'data.dir': '/d', controllers: `1@${listen}` }
     const config = loadConfig(BROKER_KEYS, 'broker', { flags: { ...required, 'schema.registry.listen': own } })
     time = new FakeTime()
@@ -95,7 +96,8 @@ describe("the schema registry's port", () => {
   })
 
   it('completes a request in progress when the broker shuts down', async () => {
-    const [idle, busy] = [open(GET), open(putHead(2, 'expect: 100-continue\r\n'))]
+    const idle = open(GET)
+    const busy = open(putHead(2, 'expect: 100-continue\r\n'))
     await Promise.all([reply(idle), reply(busy)])
     const drained = gateway.drain()
     await closed(idle)

@@ -187,7 +187,8 @@ export function cpuOf(side: ComparedCluster): number {
 /** Returns the result of `run`, and the share of the nodes' CPU time during it that their JIT compilers used. */
 export async function withCompilerShare<T>(side: ComparedCluster, run: () => Promise<T>): Promise<[T, number]> {
   const compiling = () => side.pids().reduce((sum, pid) => sum + compilerSeconds(pid), 0)
-  const [compilingBefore, cpuBefore] = [compiling(), cpuOf(side)]
+  const compilingBefore = compiling()
+  const cpuBefore = cpuOf(side)
   const result = await run()
   return [result, (compiling() - compilingBefore) / (cpuOf(side) - cpuBefore || 1)]
 }

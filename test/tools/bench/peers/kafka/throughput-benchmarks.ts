@@ -88,7 +88,8 @@ function coldReplay(clients: KafkaClients, backlog: Backlog): Benchmark {
       const diskBytes = () => side.pids().reduce((sum, pid) => sum + diskReadBytes(pid), 0)
       const measure = async (topic: string): Promise<Run> => {
         const trace = await warmUpRunningLoad(target, load, SUSTAINED.windowSeconds)
-        const [first, bytesBefore] = [await takeSample(target), diskBytes()]
+        const first = await takeSample(target)
+        const bytesBefore = diskBytes()
         const { values } = await producePaced({ clients, side, topic }, { perSecond: 1000, seconds: LATENCY_SECONDS })
         const last = await takeSample(target)
         const diskShare = (diskBytes() - bytesBefore) / ((last.count - first.count) * 1024)

@@ -38,7 +38,8 @@ export interface Result extends Timing {
 }
 
 function startTiming(): (records: number) => Timing {
-  const [startMs, startCpu] = [performance.now(), process.cpuUsage()]
+  const startMs = performance.now()
+  const startCpu = process.cpuUsage()
   return (records) => {
     const { system, user } = process.cpuUsage(startCpu)
     return {

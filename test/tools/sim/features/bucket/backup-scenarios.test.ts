@@ -153,7 +153,8 @@ describe('a restore point', function () {
         }
         await process('before')
         await backUp()
-        const [count, groupsEnd] = [markers(store).length, logOf(scenario, OFFSETS_TOPIC).highWatermark]
+        const count = markers(store).length
+        const groupsEnd = logOf(scenario, OFFSETS_TOPIC).highWatermark
         // A slow broker separates the two steps of the cut.
         const cutStarted = deferred<void>()
         cluster.network.onMessage = (_host, _path, message) => {
@@ -325,7 +326,8 @@ describe('the backup', function () {
         const producer = weir.producer()
         await Promise.all(numbered('v', 60).map((value, partition) => producer.send({ topic: 't', partition, value })))
         await backUp()
-        const [urls, bytes] = [store.urls(), packBytes(store)]
+        const urls = store.urls()
+        const bytes = packBytes(store)
         expect(packs(store).length).to.be.within(3, 6)
         await backUp()
         expect(store.urls()).to.deep.equal(urls)

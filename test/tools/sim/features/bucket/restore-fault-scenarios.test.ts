@@ -81,7 +81,8 @@ describe('a restore', function () {
       await produce(weir, 'a', ['late'])
       await weir.admin.deleteTopic('a')
       await backUp()
-      const [next, other] = [await addCluster('r', { brokers: 1 }), await addCluster('q', { brokers: 1 })]
+      const next = await addCluster('r', { brokers: 1 })
+      const other = await addCluster('q', { brokers: 1 })
       const failure = (options: Parameters<typeof restore>[1], target = next.weir) =>
         restore(target, options).catch(String)
       expect(await failure({ from: 's3://bucket/none' })).to.match(/has no restore point/)
@@ -146,7 +147,8 @@ describe('a restore', function () {
       }
       await destroy()
       const next = await addCluster('r')
-      const [{ admin }, driver] = [next.weir, next.cluster.brokers[0]!]
+      const { admin } = next.weir
+      const driver = next.cluster.brokers[0]!
       const heal = store.inject({ kind: 'denied', affects: () => next.cluster.image!.restore !== undefined })
       await admin.restoreCluster({ from: BUCKET_URL })
       await until(async () => (await admin.describeRestore()).problems[0]?.code === 'metadata')

@@ -243,7 +243,8 @@ describe('the segments of a topic that is not tiered', function () {
   it('become its tier without another upload', () =>
     restoreScenario({}, async (scenario) => {
       await withSegments(scenario)
-      const [expected, uploaded] = [await contents(scenario.weir, 't'), parts(scenario)]
+      const expected = await contents(scenario.weir, 't')
+      const uploaded = parts(scenario)
       const set = { 'remote.storage.enable': 'true', 'local.retention.bytes': '1500' }
       await scenario.weir.admin.alterConfigs(TOPIC, { set })
       await scenario.until(() => localStart(scenario, 't') >= 15)

@@ -14,7 +14,8 @@ import { replaceQuorum } from '../../swarm/restore.ts'
 const topic = 'tiered'
 const PARTITION = { topic, partition: 0 }
 const CLUSTER = { scope: 'broker', name: '' } as const
-const [VALUES, MORE] = [numbered('v', 30), numbered('w', 30)]
+const VALUES = numbered('v', 30)
+const MORE = numbered('w', 30)
 const CONFIGS = { 'remote.storage.enable': 'true', 'internal.segment.bytes': '400', 'local.retention.bytes': '0' }
 const ENABLE = { 'remote.storage.enable': 'true' }
 const DISABLE = { 'remote.storage.enable': 'false', 'remote.log.delete.on.disable': 'true' }
@@ -119,7 +120,8 @@ describe('uploads of a tiered topic', () => {
     'are not repeated, and delete nothing, while the controller is down (KAFKA-19858)',
     scenario(async ({ cluster, logOf, objects, offload, read, send, store, world }) => {
       await offload(VALUES)
-      const [heal, log] = [store.inject({ kind: 'denied' }), logOf()]
+      const heal = store.inject({ kind: 'denied' })
+      const log = logOf()
       await send(MORE)
       cluster.node('c1').kill()
       const before = objects('.part')
@@ -328,7 +330,8 @@ describe('a remote tier', () => {
   it(
     'survives an unclean election',
     scenario(async ({ cluster, logOf, offload, read, send, set, until }) => {
-      const [first, second] = [cluster.node('b1'), cluster.node('b2')]
+      const first = cluster.node('b1')
+      const second = cluster.node('b2')
       await set({ 'unclean.leader.election.enable': 'true' })
       await send(['first'])
       second.kill()
@@ -360,7 +363,8 @@ describe('a remote tier', () => {
   it(
     'can be given up if a stale leader cannot read it',
     scenario(async ({ cluster, head, logOf, objects, offload, read, send, set, store, until, untilNotice }) => {
-      const [first, second] = [cluster.node('b1'), cluster.node('b2')]
+      const first = cluster.node('b1')
+      const second = cluster.node('b2')
       await set({ 'unclean.leader.election.enable': 'true' })
       await send(['first'])
       second.kill()

@@ -54,7 +54,8 @@ async function withTopic(base: BucketScenario) {
     /** Streams the committed records in the form that the broker decodes, which the SDK does not use. */
     streamDecoded: async () => {
       const peer = cluster.clientPorts('plain').network.dial(cluster.leaderOf(topic).address)
-      const [stream, values] = [peer.open(methods.data.fetchStream), [] as string[]]
+      const stream = peer.open(methods.data.fetchStream)
+      const values = [] as string[]
       let offset = 0
       stream.handle({
         message: ({ partitions }) => {

@@ -25,7 +25,8 @@ function accessIn(problems: readonly MirrorProblem[]): string[] {
 }
 
 async function migration({ from, source, target }: MirrorScenario, copyAcls = true) {
-  const [original, { admin }] = [source.weir.admin, target.weir]
+  const original = source.weir.admin
+  const { admin } = target.weir
   await original.createTopic({ name: 't', partitions: 1 })
   const mirror = { name: 'm', source: { bootstrap: from }, copyAcls }
   const status = () => admin.waitForMirror('m', WAIT)

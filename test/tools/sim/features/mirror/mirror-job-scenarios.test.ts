@@ -392,7 +392,8 @@ describe('simulated mirrors: differences of queues', () => {
       await startQueue(scenario)
       const question = async () => {
         // The command itself runs on real time, so it gets recorded responses.
-        const [queue, topic] = [await admin.describeQueue('q'), await admin.describeTopic('t')]
+        const queue = await admin.describeQueue('q')
+        const topic = await admin.describeTopic('t')
         const status = await admin.describeMirror('m')
         const weir = new FakeWeir({
           describeQueue: () => Promise.resolve(queue),

@@ -149,7 +149,8 @@ describe('simulated mirrors: following the source', () => {
 
   it('copies the ACLs of a whole cluster unchanged, and spares the topics that it no longer governs', () =>
     mirrorScenario({ source: SECURED, target: SECURED }, async ({ from, source, target }) => {
-      const [{ admin }, original] = [target.weir, source.weir.admin]
+      const { admin } = target.weir
+      const original = source.weir.admin
       const prefix = { principal: 'User:a', operation: 'ALL', patternType: 'PREFIXED', resourceName: 'a' }
       const types = ['TOPIC', 'GROUP', 'TRANSACTIONAL_ID']
       for (const name of ['a1', 'a2']) await original.createTopic({ name, partitions: 1 })

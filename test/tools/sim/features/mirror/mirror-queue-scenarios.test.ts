@@ -60,7 +60,8 @@ describe('simulated mirrors: queues', () => {
   it('keep a setting that was changed on the standby, and follow the others', () =>
     mirrorScenario({}, async (scenario) => {
       const { source, target, world } = scenario
-      const [original, { admin }] = [source.weir.admin, target.weir]
+      const original = source.weir.admin
+      const { admin } = target.weir
       const warnings = async () => (await admin.waitForMirror('m', WAIT)).warnings.map(({ message }) => message).join()
       const setting = (key: string) => target.cluster.image!.configs.groups.get('q')?.get(key)
       await mirrorJobs(scenario)
@@ -92,7 +93,8 @@ describe('simulated mirrors: queues', () => {
 
   it('warn at the creation of the settings here that their first copy replaces', () =>
     mirrorScenario({}, async ({ from, source, target }) => {
-      const [original, { admin }] = [source.weir.admin, target.weir]
+      const original = source.weir.admin
+      const { admin } = target.weir
       await original.createTopic({ name: 't', partitions: 1 })
       await original.resetQueue('q', 'start', { partitions: [{ topic: 't', partition: 0 }], execute: true })
       await original.alterConfigs(QUEUE, { set: { 'share.delivery.count.limit': '7', 'share.ordering': 'key' } })
@@ -119,7 +121,8 @@ describe('simulated mirrors: queues', () => {
       mirrorScenario(
         { target: { controllerConfig: { 'initial.feature.level': String(featureLevel) } } },
         async (scenario) => {
-          const [original, { admin }] = [scenario.source.weir.admin, scenario.target.weir]
+          const original = scenario.source.weir.admin
+          const { admin } = scenario.target.weir
           const warnings = async () => (await admin.waitForMirror('m', WAIT)).warnings.map((one) => one.message).join()
           await admin.alterConfigs(QUEUE, { set: { 'share.delivery.count.limit': '3', 'share.ordering': 'key' } })
           await mirrorJobs(scenario)
@@ -136,7 +139,8 @@ describe('simulated mirrors: queues', () => {
 
   it('report replaced settings until they are restored or dismissed', () =>
     mirrorScenario({}, async (scenario) => {
-      const [original, { admin }] = [scenario.source.weir.admin, scenario.target.weir]
+      const original = scenario.source.weir.admin
+      const { admin } = scenario.target.weir
       const warnings = async () => (await admin.waitForMirror('m', WAIT)).warnings.map((one) => one.message).join()
       await admin.alterConfigs(QUEUE, { set: { 'share.delivery.count.limit': '3', 'share.paused': 'true' } })
       await mirrorJobs(scenario)

@@ -103,7 +103,8 @@ describe('simulated mirrors: schemas', () => {
 
     it(`are no longer ${isAwaited ? 'awaited' : 'followed'} by default once a topic is promoted`, () =>
       mirrorScenario(BOTH, async ({ source, target, world }) => {
-        const [original, { admin, schemas }] = [source.weir.schemas, target.weir]
+        const original = source.weir.schemas
+        const { admin, schemas } = target.weir
         await createTopics(source, 'orders', 'users')
         if (!isAwaited) await original.register('orders-value', avro('Order'))
         await follow(target, source, 'm')

@@ -65,7 +65,8 @@ describe('a simulated dead-letter topic', () => {
     jobScenario(1, async ({ alter, weir, work, world }) => {
       await weir.admin.createTopic({ name: 'dead', partitions: 1, configs: { 'segment.bytes': '1024' } })
       await alter({ 'errors.deadletterqueue.topic.name': 'dead' })
-      const [producer, value] = [weir.producer(), 'x'.repeat(5_000)]
+      const producer = weir.producer()
+      const value = 'x'.repeat(5_000)
       work({}, (job) => job.reject())
       for (let sent = 0; sent < 2; sent++) {
         await producer.send({ topic: 'jobs', value })

@@ -74,7 +74,8 @@ describe('jobs that crash their worker', () => {
 
   it('do not stop a worker that has a hung job, and wait for another worker', () =>
     jobScenario(1, async ({ send, starts, untilStarted, work, world }) => {
-      const [crash, warnings] = [new AbortController(), [] as string[]]
+      const crash = new AbortController()
+      const warnings = [] as string[]
       await send(2)
       work({ attempts: 1, signal: crash.signal }, hang)
       await untilStarted(1)
@@ -92,7 +93,8 @@ describe('jobs that crash their worker', () => {
 
   it('do not stop a worker by hanging while they run alone', () =>
     jobScenario(1, async ({ send, starts, untilStarted, work, world }) => {
-      const [crash, warnings] = [new AbortController(), [] as string[]]
+      const crash = new AbortController()
+      const warnings = [] as string[]
       await send(1)
       work({ attempts: 1, signal: crash.signal }, hang)
       await untilStarted(1)

@@ -125,7 +125,8 @@ describe('pausing', () => {
 
   it('stops one worker while the others continue', () =>
     jobScenario(1, async ({ send, starts, untilStarted, work, world }) => {
-      const [paused, other] = [work(), work()]
+      const paused = work()
+      const other = work()
       await world.sleep(2_000)
       paused.pause()
       await send(4)

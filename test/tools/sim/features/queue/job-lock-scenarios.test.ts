@@ -221,7 +221,8 @@ describe('the lock of a running job', () => {
   it(
     'reports an error for a handler that finishes after close() has returned its job',
     withQueue(100, {}, async (queue, { world }) => {
-      const [closing, confirmed] = [deferred<void>(), new Set<number>()]
+      const closing = deferred<void>()
+      const confirmed = new Set<number>()
       const { worker } = await queue.work(100, ({ offset }) => closing.promise.then(() => world.sleep(offset / 4)), {
         concurrency: 100,
         closeTimeoutMs: 0,

@@ -423,7 +423,8 @@ describe('a delayed job in a topic whose queue has never run', () => {
   it('is not accepted until a controller has marked its topic, and keeps its place', () =>
     jobScenario(1, async (scenario) => {
       const { cluster, weir, world } = scenario
-      const [topic, producer] = [await withTopic(scenario), weir.producer()]
+      const topic = await withTopic(scenario)
+      const producer = weir.producer()
       await producer.send({ ...JOBS, value: 'before' })
       for (const node of cluster.controllers) node.pause(3_000)
       const startMs = world.nowMs

@@ -39,7 +39,8 @@ export function jobScenario(
     await weir.admin.waitForTopic('jobs', 10_000)
     const producer = weir.producer()
     const starts: JobStart[] = []
-    let [workers, sent] = [0, 0]
+    let workers = 0
+    let sent = 0
     await act({
       ...base,
       starts,

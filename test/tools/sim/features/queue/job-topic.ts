@@ -12,7 +12,8 @@ export const JOBS = { topic: 'jobs', partition: 0 }
 
 /** Returns the operations on the topic. No broker checks retention or compacts until it is told to. */
 export async function withTopic({ cluster, weir, world }: JobScenario) {
-  const [{ admin }, producer] = [weir, weir.producer()]
+  const { admin } = weir
+  const producer = weir.producer()
   const configure = (set: Record<string, string>) => admin.alterConfigs({ scope: 'topic', name: 'jobs' }, { set })
   const checkEvery = (ms: number, name = '') => {
     const set = { 'log.retention.check.interval.ms': String(ms), 'log.cleaner.backoff.ms': String(ms) }

@@ -149,7 +149,8 @@ describe('a planned restart', () => {
     groupScenario(9, 3_000, async (scenario) => {
       const { join, overtaken, world } = scenario
       const options = { handlerMs: 100, skips: true, ...RECOMMENDED }
-      const [slow, other] = [join('a', { broker: 1, ...options }), join('b', { broker: 2, ...options })]
+      const slow = join('a', { broker: 1, ...options })
+      const other = join('b', { broker: 2, ...options })
       await world.sleep(8_000)
       slow.handlerMs = 120_000
       await world.sleep(200)
@@ -259,10 +260,12 @@ describe('a planned restart', () => {
   it('holds a frozen member only until its session expires', () =>
     groupScenario(12, 100, async ({ cluster, join, world }) => {
       const options = { handlerMs: 100, skips: true, ...RECOMMENDED }
-      const [frozen, other] = [join('a', { broker: 1, ...options }), join('b', { broker: 2, ...options })]
+      const frozen = join('a', { broker: 1, ...options })
+      const other = join('b', { broker: 2, ...options })
       await world.sleep(30_000)
       frozen.isFrozen = true
-      const [startMs, count] = [world.nowMs, other.events.length]
+      const startMs = world.nowMs
+      const count = other.events.length
       await world.sleep(2_000)
       cluster.node('b1').stop()
       await world.until(() => other.events.length > count, 20_000)
@@ -316,7 +319,8 @@ describe('the liveness of a Subscribe stream', () => {
   it('removes a member that stops its heartbeats, although its connection stays alive', () =>
     groupScenario(12, 1_000, async ({ join, world }) => {
       const options = { handlerMs: 100, skips: true, ...RECOMMENDED }
-      const [frozen, other] = [join('a', { broker: 1, ...options }), join('b', { broker: 2, ...options })]
+      const frozen = join('a', { broker: 1, ...options })
+      const other = join('b', { broker: 2, ...options })
       await world.sleep(8_000)
       frozen.isFrozen = true
       await world.until(() => other.events.length > 1 && frozen.ends.length > 0, 13_000)
@@ -348,7 +352,8 @@ describe('the liveness of a Subscribe stream', () => {
         const cut = join('a', { broker, reconnects: false, ...options })
         const other = join('b', { broker: (broker % 3) + 1, ...options })
         await world.sleep(8_000)
-        const [assigned, name] = [other.events.length, `b${broker}`]
+        const assigned = other.events.length
+        const name = `b${broker}`
         cluster.split(
           [name],
           cluster.nodes.map((node) => node.name)

@@ -46,7 +46,8 @@ export class BucketOperations implements OperationGroup {
     const offset = log.startOffset + random.below(log.endOffset - log.startOffset + 1)
     if (log.identity.mayBeCompacted || !log.records.has(offset)) return
     const batch = swarm.recorder.batchAt(log, offset)!
-    const [{ leader, leaderEpoch }, timestamp] = [swarm.stateOf(log)!, maxTimestamp(batch)]
+    const { leader, leaderEpoch } = swarm.stateOf(log)!
+    const timestamp = maxTimestamp(batch)
     const partitions = [{ partitionIndex: log.identity.partition, currentLeaderEpoch: leaderEpoch, timestamp }]
     const { topics } = await this.#connections.send(leader, listOffsets, {
       replicaId: -1,

@@ -45,7 +45,8 @@ export async function runDeadBranch(swarm: Swarm, random: Random): Promise<void>
   await write(weir, values, 'dead', 4 + random.below(8))
   const others = cluster.nodes.map(({ name }) => name)
   // The old leader's requests arrive before it can learn of the election.
-  const [healOut, healIn] = [cluster.split([old.name], others, 'out'), cluster.split([old.name], others, 'in')]
+  const healOut = cluster.split([old.name], others, 'out')
+  const healIn = cluster.split([old.name], others, 'in')
   resumeOld()
   const resumeNext = store.inject({
     kind: 'unavailable',

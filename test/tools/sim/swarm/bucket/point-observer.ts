@@ -84,7 +84,8 @@ export class PointObserver {
     await readProgress(contents, point)
     const cuts = new Map<CommittedLog, LogCut>()
     for (const backup of point.partitions.values()) {
-      const [batches, log] = [await contents.batchesOf(point, backup), recorder.logOf(backup)]
+      const batches = await contents.batchesOf(point, backup)
+      const log = recorder.logOf(backup)
       if (log === undefined || backup.isExcluded) continue
       cuts.set(log, backup)
       this.#checkAge(point, log, backup)

@@ -120,7 +120,8 @@ export class RestoreRun {
   }
 
   async #runFaults(): Promise<void> {
-    const [{ cluster, world }, random] = [this.#target, this.#random]
+    const { cluster, world } = this.#target
+    const random = this.#random
     const storeFault = random.below(2) === 0 ? runStoreFault(cluster, random) : undefined
     for (let left = random.below(4); left > 0; left--) {
       await world.sleep(random.below(pick(random, [300, 1_500])))

@@ -13,7 +13,8 @@ export async function runStoreFault({ brokers, network, world }: SimCluster, ran
   const kind = pick(random, STORE_FAULTS)
   const hosts = pick(random, [brokers, [pick(random, brokers)]]).map(({ name }) => name)
   const operations = pick<readonly string[]>(random, [STORE_OPERATIONS, [pick(random, STORE_OPERATIONS)]])
-  const [oneIn, ms] = [pick(random, [1, 1, 3]), random.below(pick(random, [1_000, 5_000]))]
+  const oneIn = pick(random, [1, 1, 3])
+  const ms = random.below(pick(random, [1_000, 5_000]))
   const affects = ({ host, operation }: StoreRequest) =>
     hosts.includes(host) && operations.includes(operation) && random.below(oneIn) === 0
   world.note('nemesis', 'bucket', `${kind} for 1 in ${oneIn} of ${operations.join()} by ${hosts.join()} for ${ms} ms`)

@@ -133,7 +133,8 @@ export class FailbackRun {
   }
 
   async #runGeneration(generation: number, kind: Switch): Promise<void> {
-    const [old, next] = [this.#primary, this.#standby]
+    const old = this.#primary
+    const next = this.#standby
     const { plan, world } = this.#first
     const name = `g${generation}`
     const random = plan.script.randomFor(`${name} switch`)
@@ -210,7 +211,8 @@ export class FailbackRun {
     })
     this.#nemeses.push(...nemeses.map(({ nemesis }) => nemesis))
     const once = async (kind: string, inject: (random: Random) => Promise<void>) => {
-      const [step, random] = [`${name}${kind} 0`, plan.script.randomFor(name + kind)]
+      const step = `${name}${kind} 0`
+      const random = plan.script.randomFor(name + kind)
       await world.sleep(random.below(1 + faultsMs / 2))
       if (plan.script.take(step)) await inject(random)
     }

@@ -10,7 +10,8 @@ export async function cutLinks(cluster: SimCluster, other: SimCluster, random: R
   const [some, others] = [cluster, other].map(({ brokers }) =>
     pick(random, [brokers, [pick(random, brokers)]]).map(({ name }) => name)
   ) as [string[], string[]]
-  const [way, ms] = [pick(random, ['both', 'in', 'out'] as const), random.below(pick(random, [500, 5_000]))]
+  const way = pick(random, ['both', 'in', 'out'] as const)
+  const ms = random.below(pick(random, [500, 5_000]))
   world.note('nemesis', 'cut', `${some.join()} | ${others.join()} ${way} for ${ms} ms`)
   await world.sleep(ms).finally(cluster.split(some, others, way))
 }

@@ -114,7 +114,8 @@ export class MirrorOperator {
 
   /** Forces the promotion of one topic or all, usually after the source became unreachable in a transaction. */
   async #failOver(random: Random): Promise<void> {
-    const [source, target] = [this.#source.cluster, this.#target.cluster]
+    const source = this.#source.cluster
+    const target = this.#target.cluster
     const topics = random.below(3) === 0 ? undefined : [pick(random, this.#source.topics)]
     for (const topic of topics ?? this.#source.topics) this.#forced.add(topic)
     await source.world.until(() => this.#observer.pairs.some(({ copy }) => copy.hasOpenTransaction), 2_000, 3)

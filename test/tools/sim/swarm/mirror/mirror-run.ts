@@ -63,7 +63,8 @@ export class MirrorRun {
 
   /** Starts the target, its clients and its faults. The source must be serving. */
   async start(): Promise<void> {
-    const [source, target] = [this.#source, this.#target]
+    const source = this.#source
+    const target = this.#target
     target.cluster.start()
     await this.#expectServing()
     this.#admin = (await target.cluster.connect({ name: 'moperator', timeoutMs: 15_000 })).admin
@@ -87,7 +88,9 @@ export class MirrorRun {
 
   /** Lets the mirror catch up, promotes it during more faults, and checks the result. The source must be idle. */
   async finish(): Promise<void> {
-    const [target, operator, observer] = [this.#target, this.#operator, this.#observer]
+    const target = this.#target
+    const operator = this.#operator
+    const observer = this.#observer
     await this.#faults
     await target.world.until(() => !target.running.has('admin'), Infinity, 250)
     const { schemas } = this.#checked

@@ -8,7 +8,8 @@ import { pick } from '../swarm-plan.ts'
 import type { Swarm } from '../swarm.ts'
 import type { MirrorObserver } from './mirror-observer.ts'
 
-const [STAYING, MOVING] = ['staying', 'moving']
+const STAYING = 'staying'
+const MOVING = 'moving'
 /** The groups that commit only in the source, including those of the other swarm clients. */
 const COPIED_GROUPS = [STAYING, 'classic', 'consumer', 'sdk', 'copy']
 const COMMITTED_IN_TARGET = 'target'
@@ -31,7 +32,8 @@ export class MirroredGroups {
   commitInSource(): Promise<void> {
     const { swarm } = this.#source
     return swarm.repeat('committer', 500, async (random) => {
-      const [group, log] = [pick(random, [STAYING, STAYING, MOVING]), swarm.pickLog(random)]
+      const group = pick(random, [STAYING, STAYING, MOVING])
+      const log = swarm.pickLog(random)
       if (group === STAYING) this.#attempted.set(log, log.endOffset)
       await this.#source.commit(group, log, '')
     })

@@ -86,7 +86,9 @@ export class LockObserver implements ShareConsumer {
   readonly acknowledge: ShareConsumer['acknowledge'] = async (principal, id, acks) => {
     const { recorder, world } = this.#on.swarm
     const { dueTimes, history, jobs } = this.#on.queue.checkers
-    const [log, receivedMs, epoch] = [recorder.logOf(id)!, world.nowMs, this.#leaderEpochOf(id)]
+    const log = recorder.logOf(id)!
+    const receivedMs = world.nowMs
+    const epoch = this.#leaderEpochOf(id)
     const held = acks.flatMap(({ delayMs, type, ...range }) =>
       offsetsIn([range]).flatMap((offset) => {
         const lock = this.#locks.get(keyOf(id, offset))
@@ -161,7 +163,8 @@ export class LockObserver implements ShareConsumer {
   /** Returns a function that checks a delivery against the limits that have not changed since this call. */
   #watchLimits(): (count: number) => void {
     const { broker, queue, swarm } = this.#on
-    const [settings, rate] = [settingsOn(broker), rateOn(broker)]
+    const settings = settingsOn(broker)
+    const rate = rateOn(broker)
     const isAgreed = () =>
       rate !== undefined &&
       swarm.cluster.brokers.every(
@@ -199,7 +202,8 @@ function settingsOn({ metadata }: BrokerInternals) {
 }
 
 function rateOn(broker: BrokerInternals) {
-  const [{ image }, max] = [broker.metadata, settingsOn(broker)?.get('share.rate.limit.max')]
+  const { image } = broker.metadata
+  const max = settingsOn(broker)?.get('share.rate.limit.max')
   const location = max === undefined ? undefined : coordinatorPartition(image, OFFSETS_TOPIC, GROUP)
   const state = location && topicByName(image, OFFSETS_TOPIC)!.partitions[location.partition]
   return state && { perSecond: Number(max), coordinatorEpoch: state.leaderEpoch }

@@ -63,7 +63,8 @@ export class QueueAudit {
       this.#swarm.fail(`Q1: a dead letter has the wrong headers: ${letter.headers.map(({ key }) => key).join()}`)
     }
     const origin = { topic: detail('topic'), partition: Number(detail('partition')), offset: Number(detail('offset')) }
-    const [content, topicId] = [contentOf({ ...letter, headers }), detail('topic.id')]
+    const content = contentOf({ ...letter, headers })
+    const topicId = detail('topic.id')
     const { history, jobs, ledger } = this.#queue.checkers
     ledger.settled(content.id)
     if (this.#isOrphan(letter, { ...origin, topicId })) return

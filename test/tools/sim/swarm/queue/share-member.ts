@@ -12,7 +12,8 @@ import { pick } from '../swarm-plan.ts'
 import type { Swarm } from '../swarm.ts'
 
 const NOT_A_MEMBER: ReadonlySet<number> = new Set([ErrorCode.UNKNOWN_MEMBER_ID, ErrorCode.FENCED_MEMBER_EPOCH])
-const [JOIN_EPOCH, LEAVE_EPOCH] = [0, -1]
+const JOIN_EPOCH = 0
+const LEAVE_EPOCH = -1
 const RETRY_MS = 200
 /** Heartbeats are sent at least this often, so that a member with a long interval still learns of new partitions. */
 const HEARTBEAT_MS_MAX = 1_000

@@ -45,7 +45,8 @@ describe('the chain of a backup', () => {
   ] as const) {
     it(`stays short over 20,000 rounds of ${roundBytes} bytes`, () => {
       let extents: Extent[] = []
-      let [uploaded, longest] = [0, 0]
+      let uploaded = 0
+      let longest = 0
       for (let round = 1; round <= 20_000; round++) {
         const kept = withoutSmallTail({ ...chain, extents }, 8 + (round % 8)).extents
         const bytes = roundBytes + batchBytesOf(extents.slice(kept.length))

@@ -148,7 +148,8 @@ describe('mirror access: random ACLs', () => {
         migration.acls = randomAcls(random, 3 + random.below(12))
         await migration.copy()
         const differences = await migration.compare()
-        const [source, here] = [migration.allowed('source'), migration.allowed('here')]
+        const source = migration.allowed('source')
+        const here = migration.allowed('here')
         const effects = new Set(differences.map(({ effect }) => effect))
         const isUnknown = effects.has('unknown')
         if (!isUnknown && !effects.has('deny')) expect(onlyIn(source, here), `seed ${seed}`).to.deep.equal([])

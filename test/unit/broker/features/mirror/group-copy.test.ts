@@ -273,7 +273,8 @@ describe("the copying of a mirror's groups", () => {
 
     it('is left alone once it has been consumed or reset here', async () => {
       await fixture.copy({ t: 10, u: 10 }, QUEUE)
-      const [member, leader] = [new ShareTestMember(fixture, 'a'), new StateCopy(fixture, 1)]
+      const member = new ShareTestMember(fixture, 'a')
+      const leader = new StateCopy(fixture, 1)
       await member.join()
       await leader.open()
       await leader.write(1, 15)

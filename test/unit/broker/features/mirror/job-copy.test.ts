@@ -114,7 +114,8 @@ describe("the copying of a queue's job states", () => {
   })
 
   it('fences a leader that has loaded the copy, and is not applied to a state that the leader has changed', async () => {
-    const [leader, before] = [new StateCopy(fixture, 1, 7), await read()]
+    const leader = new StateCopy(fixture, 1, 7)
+    const before = await read()
     expect([await leader.open(), await leader.write(1, 11)]).to.deep.equal([10, 'NONE'])
     expect(await failureOf(store(20, [], {}, before))).to.include({ name: 'FENCED_STATE_EPOCH' })
     await store(20, [])

@@ -23,7 +23,8 @@ import { FakeTime } from '../../../../support/fake-time.ts'
 import { MirrorCluster, sourceTopic } from '../../../controller/state/mirror-cluster.ts'
 
 function threeBrokers() {
-  const [kafka, time] = [new FakeKafka(), new FakeTime()]
+  const kafka = new FakeKafka()
+  const time = new FakeTime()
   kafka.brokerIds = [1, 2, 3]
   const ports = { clock: time, timers: time, random: seededRandom(1) }
   const source = kafka.open(ports)

@@ -39,7 +39,7 @@ function reader(batches: readonly Uint8Array[], start = 0, perRead = 2): PageRea
 
 async function verify(source: PageReader, copy: PageReader, more: Partial<ComparedPartition> = {}): Promise<string> {
   const partition = { source, copy, isCompacted: false, localEpoch: Infinity, ...more }
-  for (let [offset, endOffset, records, compacted] = [0, -1, 0, 0]; ; ) {
+  for (let offset = 0, endOffset = -1, records = 0, compacted = 0; ; ) {
     const page = await comparePage(new FakeTime(), partition, { offset, endOffset })
     if (page.difference) return `${page.difference.offset}: ${page.difference.reason}`
     records += page.records
@@ -118,10 +118,8 @@ describe('the verification of a mirrored partition', () => {
   it('counts the records that only one side has compacted', async () => {
     const zipped = batch(0, { codec: codecByName('gzip') }, { value: null })
     const cleaned = filterBatch(zipped, 0, { keeps: ({ offset }) => offset > 0, horizonMs: 99 })!
-    const [source, copy] = [
-      reader([cleaned, batch(3), batch(50)]),
-      reader([zipped, emptiedBatch(batch(3), 0), batch(50)])
-    ]
+    const source = reader([cleaned, batch(3), batch(50)])
+    const copy = reader([zipped, emptiedBatch(batch(3), 0), batch(50)])
     expect(await verify(source, copy, { isCompacted: true })).to.equal('5 equal, 4 compacted')
   })
 

@@ -48,7 +48,8 @@ describe('BatchReader', () => {
 
   it('keeps the batches in use within one limit for all readers, and frees idle ones', async () => {
     const cache = new BatchCache()
-    const [busy, scanning] = [readerOf(cache), readerOf(cache)]
+    const busy = readerOf(cache)
+    const scanning = readerOf(cache)
     await busy.read(0, 1, true)
     const used = await busy.decode(batchAt(0, MIB / 8))
     for (let index = 0; index < 30; index++) {

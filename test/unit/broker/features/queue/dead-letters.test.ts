@@ -28,7 +28,9 @@ describe('DeadLetterWriter', () => {
     const dead = Array.from({ length: count }, (_, at) => (at + 1) * length - 1)
     const batch = await recompressInline(buildBatch(records), codec)
     const done: number[] = []
-    let [reads, heldBatchesMax, yields] = [0, 0, 0]
+    let reads = 0
+    let heldBatchesMax = 0
+    let yields = 0
     const timers = {
       soon: (run: () => void) => {
         yields++

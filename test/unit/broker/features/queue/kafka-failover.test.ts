@@ -22,7 +22,8 @@ describe('a share group during failures @slow', () => {
     const [leader, other] = othersOf(coordinator) as [number, number]
     await queue.recreateTopic({ assignment: [[leader, other, coordinator].slice(0, replicas)] })
     await queue.write(numbers(6))
-    const [member, closing] = [await queue.member(), await queue.member()]
+    const member = await queue.member()
+    const closing = await queue.member()
     await member.take(4)
     await closing.take(1)
     await closing.acknowledge([], { shareSessionEpoch: -1 })

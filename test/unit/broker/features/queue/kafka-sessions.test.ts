@@ -35,7 +35,8 @@ describe('a share group on the Kafka port', () => {
     it('give each record to one member, and never again once it is accepted', async () => {
       const queue = await queues.create()
       await queue.write(['a', 'b', 'c'])
-      const [first, second] = [await queue.member(), await queue.member()]
+      const first = await queue.member()
+      const second = await queue.member()
       expect((await first.take(2)).map(({ value }) => value)).to.deep.equal(['a', 'b'])
       expect(summaryOf(await second.take(1))).to.equal('2#1')
       expect(await first.acknowledge([accept(0, 1)], { shareSessionEpoch: -1 })).to.equal('NONE')
@@ -91,7 +92,8 @@ describe('a share group on the Kafka port', () => {
     it('serve the partitions of a session in turn, until one is forgotten', async () => {
       const queue = await queues.create({}, { partitions: 2 })
       for (const partition of [0, 1]) await queue.write(numbers(50), partition)
-      const [member, { topicId }] = [await queue.member(), queue]
+      const member = await queue.member()
+      const { topicId } = queue
       const next = async (fields: FetchFields) => {
         const { response } = await member.fetch({ ...LONG_POLL, maxRecords: 1, topics: [], ...fields })
         return response.responses[0]!.partitions.find(({ acquiredRecords }) => acquiredRecords.length > 0)!
@@ -303,7 +305,8 @@ describe('a share group on the Kafka port', () => {
 
   it('throttles a member that exceeds consumer_byte_rate, and loses no record', async () => {
     const queue = await queues.create()
-    const [{ admin }, member] = [queues.base.weir, await queue.member()]
+    const { admin } = queues.base.weir
+    const member = await queue.member()
     await admin.setQuota({ clientId: 'test' }, { consumer_byte_rate: 100_000 })
     const offsets: number[] = []
     let written = 0

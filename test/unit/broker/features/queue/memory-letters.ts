@@ -62,7 +62,8 @@ export class MemoryLetters {
       const found = offset < log.start ? undefined : log.batches.find((one) => lastOffset(one) >= offset)
       return { status: null, batches: found ?? new Uint8Array(0) }
     }
-    const [stored, baseOffset] = [Buffer.from(batch), log.end]
+    const stored = Buffer.from(batch)
+    const baseOffset = log.end
     stored.writeBigInt64BE(BigInt(baseOffset))
     log.batches.push(stored)
     log.end = lastOffset(stored) + 1

@@ -193,7 +193,8 @@ describe('RecordStates', () => {
       const failed = (record: (typeof model)[number]) => (record.isDone = ++record.failures >= LIMIT)
       states = new RecordStates(stateStartingAt(0), 0)
       for (let step = 0; step < 300; step++) {
-        const [holder, choice] = [`h${random.below(3)}`, random.below(20)]
+        const holder = `h${random.below(3)}`
+        const choice = random.below(20)
         if (choice < 7) {
           for (const [offset, deliveryCount] of acquire(holder, 1 + random.below(6))) {
             const record = (model[offset] ??= { failures: 0 })

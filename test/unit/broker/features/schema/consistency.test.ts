@@ -14,7 +14,9 @@ import { SCHEMAS_TOPIC } from '../../../../../src/lib/metadata/topic-name.ts'
 import { loadFormat } from '../../../../../src/lib/schema/load-format.ts'
 import { imageWithTopic, NO_TOPIC, outcome, record, referrer, RegistryFixture, TOPIC_ID } from './registry-fixture.ts'
 
-const [A, A2, B] = [record('A'), record('A', 'n:int?'), record('B')]
+const A = record('A')
+const A2 = record('A', 'n:int?')
+const B = record('B')
 const DEPOSED = Promise.resolve(err('NOT_COORDINATOR', 'deposed'))
 
 describe("the schema registry's consistency", () => {
@@ -215,7 +217,8 @@ describe("the schema registry's consistency", () => {
       end: fc.nat(40)
     })
     const property = fc.asyncProperty(fc.array(step, { minLength: 40, maxLength: 40 }), async (steps) => {
-      const [steady, reloaded] = [new RegistryFixture(), new RegistryFixture()]
+      const steady = new RegistryFixture()
+      const reloaded = new RegistryFixture()
       const textById = new Map<number, string>()
       for (const { action, end, flag, number, schema, subject } of steps) {
         const run = async ({ admin: client }: RegistryFixture) => {

@@ -16,7 +16,8 @@ describe("the schema registry's resources", () => {
   it('counts the names of versions, configurations and modes, and frees them again', async () => {
     const { admin, config } = new RegistryFixture()
     config['schema.registry.max.bytes'] = 4_000
-    const [first, subject] = ['a'.repeat(1_000), 'b'.repeat(1_000)]
+    const first = 'a'.repeat(1_000)
+    const subject = 'b'.repeat(1_000)
     await admin.register(first, A)
     const requests = [
       admin.register(subject, A),

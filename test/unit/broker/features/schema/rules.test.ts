@@ -10,7 +10,9 @@ import { loadFormat } from '../../../../../src/lib/schema/load-format.ts'
 import { COMPATIBILITY_LEVELS } from '../../../../../src/lib/schema/types.ts'
 import { outcome, record, referrer, RegistryFixture } from './registry-fixture.ts'
 
-const [A, A2, B] = [record('A'), record('A', 'n:int?'), record('B')]
+const A = record('A')
+const A2 = record('A', 'n:int?')
+const B = record('B')
 const permanent = { permanent: true }
 
 describe("the schema registry's rules", () => {

@@ -121,7 +121,8 @@ describe('an OffsetCommit by topic id', () => {
   it('is rejected when the topic was re-created while the request waited for the coordinator', async () => {
     const fixture = await new CoordinatorFixture().start()
     fixture.setTopic(TOPIC, 1)
-    const [imageOnArrival, topicId] = [fixture.image, fixture.topicId(TOPIC)]
+    const imageOnArrival = fixture.image
+    const topicId = fixture.topicId(TOPIC)
     fixture.deleteTopic(TOPIC)
     fixture.setTopic(TOPIC, 1)
     const { run } = offsetHandlers({ access: OPEN_ACCESS, groups: fixture.groups, image: () => imageOnArrival }).find(
@@ -150,7 +151,8 @@ describe('an OffsetFetch by topic id', () => {
     it(`fails for a topic that is ${isRecreated ? 're-created' : 'deleted'} while the request waits`, async () => {
       const fixture = await new CoordinatorFixture().start()
       fixture.setTopic(TOPIC, 1)
-      const [images, topicId] = [[fixture.image], fixture.topicId(TOPIC)]
+      const images = [fixture.image]
+      const topicId = fixture.topicId(TOPIC)
       fixture.deleteTopic(TOPIC)
       if (isRecreated) fixture.setTopic(TOPIC, 1)
       const image = () => images.shift() ?? fixture.image

@@ -17,7 +17,9 @@ import { FakeWeir, run } from '../../../src/cli/fake-process.ts'
 import { KafkaClient } from '../../../../support/kafka-client.ts'
 import { until } from '../../../../support/ledger.ts'
 
-const [TOPIC, BROKER, GROUP] = [2, 4, 32]
+const TOPIC = 2
+const BROKER = 4
+const GROUP = 32
 const APPEND = 2
 
 describe('configuration resources', () => {

@@ -165,7 +165,8 @@ const ALL = { topics: null }
 describe('Kafka connections', () => {
   it('responds in request order without delaying other connections', async () => {
     const { time, held, connect } = await createFixture()
-    const [slow, other] = [connect(), connect()]
+    const slow = connect()
+    const other = connect()
     slow.send(metadata, 1, ALL)
     slow.send(initProducerId, 2, { transactionalId: null, transactionTimeoutMs: 0 })
     other.send(initProducerId, 3, { transactionalId: null, transactionTimeoutMs: 0 })
@@ -182,7 +183,8 @@ describe('Kafka connections', () => {
     const frame = Buffer.concat(
       writeRequest(produce, { version: 9, correlationId: 1, clientId: null }, { ...PRODUCE, topicData })
     )
-    const [first, second] = [connect(), connect()]
+    const first = connect()
+    const second = connect()
     for (const client of [first, second]) client.bytes(frame.subarray(0, 1e5))
     first.bytes(frame.subarray(1e5))
     first.disconnect()
@@ -321,7 +323,8 @@ describe('Kafka connections', () => {
 
   it('pipelines 64 small Produce requests per connection, but only 5 large ones', async () => {
     const { time, held, connect } = await createFixture({ requestBytes: 2_000_000 })
-    const [small, large] = [connect(), connect()]
+    const small = connect()
+    const large = connect()
     for (let id = 1; id <= 70; id++) small.send(produce, id, PRODUCE)
     await time.settle()
     expect([held.length, small.reads]).to.deep.equal([64, false])
@@ -474,7 +477,8 @@ describe('Kafka connections', () => {
 
     it('when a client does not authenticate in time', async () => {
       const { time, logger, connect } = await createFixture({}, new Map(), { name: '', requiresSasl: true })
-      const [peer, silent] = [connect(), connect()]
+      const peer = connect()
+      const silent = connect()
       peer.send(apiVersions, 1, {})
       await time.advance(9_000)
       expect([peer.state, silent.state]).to.deep.equal(['open', 'open'])
@@ -496,7 +500,8 @@ describe('Kafka connections', () => {
 
     it('when a client is idle', async () => {
       const { time, held, connect } = await createFixture()
-      const [silent, idle] = [connect(), connect()]
+      const silent = connect()
+      const idle = connect()
       const waiting = connect('10.0.0.2')
       idle.send(initProducerId, 1, { transactionalId: null, transactionTimeoutMs: 0 })
       waiting.send(metadata, 1, ALL)
@@ -538,7 +543,8 @@ describe('Kafka connections', () => {
 
   it('shuts down when the requests in progress have completed or the grace period expires', async () => {
     const { time, held, server, connect } = await createFixture()
-    const [idle, busy] = [connect(), connect()]
+    const idle = connect()
+    const busy = connect()
     busy.send(metadata, 1, ALL)
     await time.settle()
     const closed = server.close(500)

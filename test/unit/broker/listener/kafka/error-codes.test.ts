@@ -152,10 +152,8 @@ describe('Kafka error codes', () => {
     expect(topics.map(({ errorCode }) => errorCode)).to.deep.equal([0, 0, 0, 0])
     await cluster.broker(3).kill()
     await until(async () => {
-      const [leaderless, thin] = [
-        await probe.metadata(9, { topic: 'leaderless' }),
-        await probe.produce(9, { topic: 'thin' })
-      ]
+      const leaderless = await probe.metadata(9, { topic: 'leaderless' })
+      const thin = await probe.produce(9, { topic: 'thin' })
       return leaderless === 'LEADER_NOT_AVAILABLE' && thin === 'NOT_ENOUGH_REPLICAS'
         ? undefined
         : `${leaderless}, ${thin}`

@@ -98,7 +98,8 @@ describe('Kafka fetch sessions', () => {
     [16, 'UNKNOWN_TOPIC_ID']
   ] as const) {
     it(`v${version}: a deleted topic does not interrupt or delay the fetch of another topic`, async () => {
-      const [stays, goes] = [`stays-${version}`, `goes-${version}`]
+      const stays = `stays-${version}`
+      const goes = `goes-${version}`
       const next = await session(version, [stays, goes])
       await weir.admin.deleteTopic(goes)
       for (let round = 0; round < 3; round++) {

@@ -77,7 +77,8 @@ async function startSessions() {
   })
   const watchers = new Set<Watcher>()
   for (const { watchers: of } of PARTITIONS.map(replica)) {
-    const [add, remove] = [of.add.bind(of), of.remove.bind(of)]
+    const add = of.add.bind(of)
+    const remove = of.remove.bind(of)
     of.add = (watcher) => {
       watchers.add(watcher)
       add(watcher)
@@ -107,7 +108,8 @@ async function startSessions() {
       isolationLevel: 0,
       rackId: ''
     }
-    let [sessionId, sessionEpoch] = [0, 0]
+    let sessionId = 0
+    let sessionEpoch = 0
     return async (fields: object) => {
       const startMs = time.monotonicMs()
       const request = {

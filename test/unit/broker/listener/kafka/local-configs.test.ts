@@ -10,8 +10,10 @@ import { startCluster, type Cluster } from '../../../../../src/testing/cluster.t
 import { KafkaClient } from '../../../../support/kafka-client.ts'
 import { FakeTime } from '../../../../support/fake-time.ts'
 
-const [TOPIC, BROKER] = [2, 4]
-const [SET, DELETE] = [0, 1]
+const TOPIC = 2
+const BROKER = 4
+const SET = 0
+const DELETE = 1
 
 describe('DescribeConfigs on a broker', () => {
   let cluster: Cluster

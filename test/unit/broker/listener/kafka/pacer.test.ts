@@ -38,7 +38,8 @@ describe('the pacer of a request', () => {
 
   it('limits the number of pending items to 2,000', async () => {
     const time = new FakeTime()
-    let [waiting, most] = [0, 0]
+    let waiting = 0
+    let most = 0
     await time.result(
       pacer(time)(new Array<number>(5_000).keys(), async () => {
         most = Math.max(most, ++waiting)

@@ -245,7 +245,8 @@ describe('transactions of Kafka clients', () => {
   })
 
   it("do not mistake a fenced producer's commit for a retry by its successor", async () => {
-    const [replaced, successor] = [await begin(), await begin()]
+    const replaced = await begin()
+    const successor = await begin()
     await add(successor)
     expect(await end(successor, true)).to.include({ error: 'NONE' })
     expect(await end(replaced, true, JOINING.endTxn)).to.include({ error: 'PRODUCER_FENCED' })

@@ -15,7 +15,8 @@ const NAMES = Array.from({ length: 5_000 }, (_, index) => `t${index}`)
 describe('a reassignment of many topics', () => {
   it('reads, checks and answers about 1,000 partitions in each event loop iteration', async () => {
     const time = new FakeTime()
-    let [steps, stepsMax] = [0, 0]
+    let steps = 0
+    let stepsMax = 0
     const counted = <T>(value: T): T => {
       if (steps++ === 0) time.soon(() => (steps = 0))
       stepsMax = Math.max(stepsMax, steps)

@@ -7,7 +7,8 @@ import { record, referrer, RegistryFixture } from '../../../broker/features/sche
 
 describe('copying one schema id', () => {
   it('declines if the source has replaced a referenced version', async () => {
-    const [source, target] = [new RegistryFixture().admin, new RegistryFixture().admin]
+    const source = new RegistryFixture().admin
+    const target = new RegistryFixture().admin
     await target.setMode('IMPORT')
     expect(await copyId(source, target, (await source.register('Part', record('Part'))).id)).to.equal(true)
     for (const permanent of [false, true]) await source.deleteSubject('Part', { permanent })

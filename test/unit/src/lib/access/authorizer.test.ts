@@ -56,7 +56,8 @@ describe('an authorizer', () => {
     authorizer.decide(principal, operation, 'TOPIC', name).isAllowed
 
   it('finds out whether any user has one permission without another', () => {
-    const [copy, all] = [{ resourceName: 'copy' }, { principal: 'User:*' }]
+    const copy = { resourceName: 'copy' }
+    const all = { principal: 'User:*' }
     const hasOutsider = (...given: readonly Partial<Acl>[]) => {
       set(...given)
       return authorizer.isGrantedWithout(['fetch', 'copy'], ['fetch', 'orders'])

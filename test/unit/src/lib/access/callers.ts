@@ -53,7 +53,8 @@ export class RequestSender {
 
   /** Like `send` for a gRPC method, but through the Kafka listener. */
   async sendTunneled(user: string | undefined, request: string, { messages }: RequestSample): Promise<unknown> {
-    const [client, method] = [await this.connectKafka(user), METHODS.get(request)!]
+    const client = await this.connectKafka(user)
+    const method = METHODS.get(request)!
     const sent = { method: method.path, timeoutMs: TIMEOUT_MS, message: method.encodeRequest(messages[0]) }
     try {
       const { errorCode: code, errorMessage, message } = await client.send(tunnel, 0, sent)

@@ -22,7 +22,8 @@ describe('a bucket', () => {
   const newDir = scratch('bucket')
 
   it('aborts a hung upload, and keeps reporting it while other operations succeed', async () => {
-    const [time, signals] = [new FakeTime(), [] as AbortSignal[]]
+    const time = new FakeTime()
+    const signals = [] as AbortSignal[]
     const store: Partial<ObjectStore> = {
       put: (_key, _parts, signal) => {
         if (signals.push(signal) === 2) throw new ObjectStoreError('unavailable', 'HTTP 503')

@@ -45,7 +45,9 @@ describe('manifest of a remote tier', () => {
     const tier = new TierFixture()
     const { random } = tier.ports
     let model: ManifestEntry[] = []
-    let [startOffset, endOffset, levelMax] = [0, 0, 0]
+    let startOffset = 0
+    let endOffset = 0
+    let levelMax = 0
     for (let step = 1; step <= 120; step++) {
       await segments(tier, endOffset, 1)
       const append = await segments(tier, endOffset, step % 80 === 0 ? 0 : random.below(6))
@@ -81,7 +83,8 @@ describe('manifest of a remote tier', () => {
   it('reads and writes one node per level, and leaves the old version readable', async () => {
     const tier = new TierFixture()
     await tier.update({ append: await segments(tier, 0, 80) })
-    const [old, nodes] = [tier.root!, tier.keys('.node').length]
+    const old = tier.root!
+    const nodes = tier.keys('.node').length
     expect(await segmentAt(tier.load, old.ref, 101)).to.include({ startOffset: 100 })
     expect(tier.gets).to.have.length(4)
     await tier.update({ append: await segments(tier, 160, 1) })

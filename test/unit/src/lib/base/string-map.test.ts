@@ -11,7 +11,8 @@ describe('StringMap', () => {
       ['a', 'b', 'x'].flatMap((end) => ['x'.repeat(length) + end, end + 'x'.repeat(length)])
     )
     const random = seededRandom(1)
-    const [map, model] = [new StringMap<number>(), new Map<string, number>()]
+    const map = new StringMap<number>()
+    const model = new Map<string, number>()
     const numbered = (entries: Iterable<[string, number]>) =>
       Array.from(entries, ([key, value]) => [keys.indexOf(key), value])
     for (let step = 0; step < 600; step++) {

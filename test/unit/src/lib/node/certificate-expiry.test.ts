@@ -9,7 +9,9 @@ import { FakeTime } from '../../../../support/fake-time.ts'
 
 describe('certificate expiry check', () => {
   it('sets a metric, and warns daily during the last 14 days until the certificate is renewed', async () => {
-    const [timers, logger, metrics] = [new FakeTime(), new FakeLogger(), new FakeMetrics()]
+    const timers = new FakeTime()
+    const logger = new FakeLogger()
+    const metrics = new FakeMetrics()
     const certificates = { daysLeft: 14 }
     const end = watchExpiry(
       { certificates: certificates as Certificates, listeners: new Map() },
@@ -35,7 +37,9 @@ describe('certificate expiry check', () => {
   })
 
   it("covers a listener's own certificate", () => {
-    const [timers, logger, metrics] = [new FakeTime(), new FakeLogger(), new FakeMetrics()]
+    const timers = new FakeTime()
+    const logger = new FakeLogger()
+    const metrics = new FakeMetrics()
     const listeners = new Map([['OUTSIDE', { daysLeft: 3 } as Certificates]])
     const certificates = { daysLeft: 300 } as Certificates
     watchExpiry({ certificates, listeners }, { timers, logger, metrics, onInternalError: failOnInternalError })()
@@ -44,7 +48,8 @@ describe('certificate expiry check', () => {
   })
 
   it('continues after a check fails with an internal error', async () => {
-    const [timers, metrics] = [new FakeTime(), new FakeMetrics()]
+    const timers = new FakeTime()
+    const metrics = new FakeMetrics()
     const reported: unknown[] = []
     let checks = 0
     const certificates = {

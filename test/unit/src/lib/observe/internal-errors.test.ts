@@ -8,7 +8,9 @@ import { FakeTime } from '../../../../support/fake-time.ts'
 
 describe('internal errors', () => {
   it('are all counted, and up to 10 per second are logged with their stack trace and context', async () => {
-    const [clock, logger, metrics] = [new FakeTime(), new FakeLogger(), new FakeMetrics()]
+    const clock = new FakeTime()
+    const logger = new FakeLogger()
+    const metrics = new FakeMetrics()
     const report = internalErrorReporter({ clock, logger, metrics }, {})
     const bug = new TypeError('bug')
     for (let count = 0; count < 25; count++) report(bug, { request: 'Fetch' })

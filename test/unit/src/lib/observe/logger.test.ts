@@ -36,7 +36,8 @@ describe('createLogger', () => {
 
   it('changes the level of a logger and of its existing children', () => {
     const { logger, parsed } = capture('info')
-    const [child, sibling] = [logger.with({ id: 1 }), logger.with({ id: 2 })]
+    const child = logger.with({ id: 1 })
+    const sibling = logger.with({ id: 2 })
     sibling.debug('hidden')
     child.setLevel!('debug')
     sibling.debug('shown')

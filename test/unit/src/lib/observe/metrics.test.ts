@@ -86,7 +86,8 @@ describe('createMetrics', () => {
   })
 
   it('keeps the metrics of two nodes in one process separate', async () => {
-    const [one, other] = [createMetrics(ROWS), createMetrics(ROWS)]
+    const one = createMetrics(ROWS)
+    const other = createMetrics(ROWS)
     one.count('weir_things_total')
     expect(await other.render()).to.include('weir_things_total 0')
   })

@@ -57,7 +57,8 @@ describe('bytes by topic', () => {
 
   it('do not fall when a partition moves away, and disappear with the last one', () => {
     const traffic = new TopicTraffic()
-    const [staying, leaving] = [replica('a', 10), replica('a', 5)]
+    const staying = replica('a', 10)
+    const leaving = replica('a', 5)
     expect(produced(traffic, [staying, leaving, replica('idle', 0)])).to.deep.equal({ a: 15 })
     staying.producedBytes++
     expect(produced(traffic, [staying])).to.deep.equal({ a: 16 })

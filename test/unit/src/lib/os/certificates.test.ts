@@ -24,7 +24,8 @@ describe('certificates', () => {
   it('fail to load with an error that names the invalid files', async () => {
     const dir = newDir()
     const node = (await secureNodes(dir, 'c1', [{ kind: 'broker', id: 1, hosts: ['localhost'] }], 1)).get('broker-1')!
-    const [cert, ca] = [node['tls.cert.file']!, node['tls.ca.file']!]
+    const cert = node['tls.cert.file']!
+    const ca = node['tls.ca.file']!
     const missing = join(dir, 'missing.pem')
     const text = join(dir, 'text.pem')
     writeFileSync(text, 'no certificate')

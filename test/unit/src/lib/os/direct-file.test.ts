@@ -54,7 +54,8 @@ describe('direct I/O', () => {
   const disks = { with: disk, without: { ...disk, createDirect: () => Promise.resolve(undefined) } }
   for (const [how, realDisk] of Object.entries(disks)) {
     it(`restores a segment from a journal that was written ${how} it`, async () => {
-      const [dir, copy] = [newDir(), newDir()]
+      const dir = newDir()
+      const copy = newDir()
       const ports = { disk: realDisk, clock: systemClock(), timers: systemTimers() }
       const fixture = createDataDirFixture()
       const manager = await fixture.open({ ...ports, dir })

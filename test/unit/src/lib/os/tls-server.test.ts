@@ -16,7 +16,8 @@ import { scratch } from '../../../../support/scratch.ts'
 
 describe('a TLS server', () => {
   const newDir = scratch('tls-server')
-  let [ca, own] = ['', '']
+  let ca = ''
+  let own = ''
   let dir: string
   const rejections: string[] = []
   let server: Server

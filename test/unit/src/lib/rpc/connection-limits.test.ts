@@ -105,7 +105,8 @@ describe('connection limits', () => {
   ] as const) {
     it(`closes connections beyond ${setting}, until another one has closed`, async () => {
       const address = await listen({ [limit]: 1 })
-      const [first, second] = [newCaller(address), newCaller(address)]
+      const first = newCaller(address)
+      const second = newCaller(address)
       expect([await first.call(), await second.call(), await first.call()]).to.deep.equal([
         'served',
         'closed',

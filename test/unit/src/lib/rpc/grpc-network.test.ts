@@ -365,7 +365,8 @@ describe('calls over gRPC', () => {
   it('supports the standard List and Watch health methods', async () => {
     const listener = await listen([unary(METHOD, async () => RESPONSE)])
     const client = new Client(listener.address, credentials.createInsecure())
-    const [list, watch] = [health['List']!, health['Watch']!]
+    const list = health['List']!
+    const watch = health['Watch']!
     const listed = await new Promise((resolve) => {
       client.makeUnaryRequest(list.path, list.requestSerialize, list.responseDeserialize, {}, (error, response) => {
         resolve(error ?? response)

@@ -26,7 +26,10 @@ describe('health checks on a secure listener', () => {
     const checker = await call(quiet.connect(), CHECK)
     for (let count = 0; count < 10; count++) await call(checker, CHECK)
     const { connect } = await listen([HANDLER], { isSecure: true })
-    const [silent, otherCallFirst, otherCallLater, hoarder] = [connect(), connect(), connect(), connect()]
+    const silent = connect()
+    const otherCallFirst = connect()
+    const otherCallLater = connect()
+    const hoarder = connect()
     await call(await call(otherCallFirst, '/unknown/Method'), CHECK)
     for (const path of [CHECK, '/unknown/Method', CHECK]) await call(otherCallLater, path)
     for (let count = 0; count < 10; count++) hoarder.open(CHECK)

@@ -16,7 +16,8 @@ import { methods } from '../../../../../src/lib/rpc/protos.ts'
 import { requireLoopbackAddress } from '../../../../support/host-features.ts'
 import { until } from '../../../../support/ledger.ts'
 
-const [OLD, NEW] = ['127.0.0.1', '127.0.0.2']
+const OLD = '127.0.0.1'
+const NEW = '127.0.0.2'
 const realLookups = [dns.lookup, dns.promises.lookup]
 let hosts = 0
 

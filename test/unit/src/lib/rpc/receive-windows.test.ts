@@ -87,7 +87,8 @@ describe('HTTP/2 receive windows', () => {
   })
 
   it('bound what the paused streams of all connections hold, and lose nothing @slow', async () => {
-    const [connections, streams] = [6, 8]
+    const connections = 6
+    const streams = 8
     const memory = newBudget(128 * MIB)
     const pool = memory.pools.largeRequests
     const { handler, state } = pausedStreams()

@@ -14,7 +14,8 @@ import { FakeDns } from '../../../../support/fake-dns.ts'
 import { requireLoopbackAddress } from '../../../../support/host-features.ts'
 import { until } from '../../../../support/ledger.ts'
 
-const [FIRST, SECOND] = ['127.0.0.1', '127.0.0.2']
+const FIRST = '127.0.0.1'
+const SECOND = '127.0.0.2'
 const OWN = { clusterId: 'prod', clusterUuid: 'u1', node: 'broker-1' }
 const { describeNode } = methods.node
 

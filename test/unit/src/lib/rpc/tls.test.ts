@@ -36,7 +36,8 @@ describe('TLS connections', () => {
   const secure = (id: number) => secureNodes(dir, 'c1', [{ kind: 'broker', id, hosts: ['127.0.0.1'] }], 30)
   async function nodeCertificates(id: number): Promise<Certificates> {
     const settings = (await secure(id)).get(`broker-${id}`)!
-    const [cert, ca] = [settings['tls.cert.file']!, settings['tls.ca.file']!]
+    const cert = settings['tls.cert.file']!
+    const ca = settings['tls.ca.file']!
     return new Certificates({ cert, key: cert, ca, crl: '' })
   }
   async function clientCertificates(from: string): Promise<Certificates> {
@@ -129,13 +130,15 @@ describe('TLS connections', () => {
 
   /** Returns the certificates of broker 1 with the given revocation lists and CAs. */
   function revoking(lists: string, ca = join(dir, 'ca.pem')): Certificates {
-    const [file, crl] = [join(dir, 'broker-1.pem'), join(newDir(), 'crl.pem')]
+    const file = join(dir, 'broker-1.pem')
+    const crl = join(newDir(), 'crl.pem')
     writeFileSync(crl, lists)
     return new Certificates({ cert: file, key: file, ca, crl })
   }
 
   it('are rejected with a certificate that is revoked in any CRL of the file', async () => {
-    const [revoked, otherDir] = [await nodeCertificates(3), newDir()]
+    const revoked = await nodeCertificates(3)
+    const otherDir = newDir()
     const other = await clientCertificates(otherDir)
     const both = join(otherDir, 'both.pem')
     writeFileSync(both, Buffer.concat([other.current.pem.ca!, node.current.pem.ca!]))

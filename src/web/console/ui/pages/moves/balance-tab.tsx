@@ -26,7 +26,8 @@ function shareColumn(
     header,
     numeric: true,
     cell: ({ after, before }) => {
-      const [from, to] = [format(before[field]), format(after[field])]
+      const from = format(before[field])
+      const to = format(after[field])
       if (from === to) return from
       return (
         <>

@@ -59,12 +59,14 @@ const withoutComma = ({ text }: Line) => (text.endsWith(',') ? text.slice(0, -1)
 
 /** Returns undefined if the comparison exceeds a limit. */
 export function diffSchemas(before: VersionDetail, after: VersionDetail): readonly Line[] | undefined {
-  const [oldLines, newLines] = [comparedLines(before, after), comparedLines(after, before)]
+  const oldLines = comparedLines(before, after)
+  const newLines = comparedLines(after, before)
   const changes = diffArrays(oldLines.map(withoutComma), newLines.map(withoutComma), {
     maxEditLength: CHANGED_LINES_MAX,
     timeout: DIFF_MS_MAX
   })
-  let [oldIndex, newIndex] = [0, 0]
+  let oldIndex = 0
+  let newIndex = 0
   return changes?.flatMap(({ added, removed, value }) =>
     value.map((): Line => {
       const oldLine = added ? undefined : oldLines[oldIndex++]

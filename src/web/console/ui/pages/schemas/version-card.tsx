@@ -85,7 +85,8 @@ function Diff({ after, before }: { readonly before: VersionDetail; readonly afte
     )
   }
   const count = (wanted: string) => lines.filter(({ kind }) => kind === wanted).length
-  const [added, removed] = [count('added'), count('removed')]
+  const added = count('added')
+  const removed = count('removed')
   if (added + removed === 0) return <Empty icon="ok" tone="ok" title="The text and the references are the same" />
   return (
     <>

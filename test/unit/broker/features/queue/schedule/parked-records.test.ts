@@ -22,7 +22,8 @@ describe('HashTable', () => {
   it('behaves like a map while it grows and shrinks', () => {
     const random = seededRandom(1)
     const hashes = Array.from({ length: 3_000 }, () => random.below(2 ** 20) * 2 ** 32 + random.uint32() + 1)
-    const [table, model] = [new HashTable<number>(), new Map<number, number>()]
+    const table = new HashTable<number>()
+    const model = new Map<number, number>()
     for (const percent of [1, 90, 50, 2, 70, 0]) {
       for (const hash of hashes) {
         const isSet = random.below(100) < percent
@@ -39,11 +40,14 @@ describe('HashTable', () => {
 describe('ParkedRecords', () => {
   it('stores exactly its records while pages split and merge', () => {
     const random = seededRandom(1)
-    const [model, stored, changed] = [new Map<number, ParkedRecord>(), new Map<number, Uint8Array>(), new Set<number>()]
+    const model = new Map<number, ParkedRecord>()
+    const stored = new Map<number, Uint8Array>()
+    const changed = new Set<number>()
     let parked = new ParkedRecords((page) => changed.add(page))
     for (let round = 0; round < 16; round++) {
       for (let added = 0; added < (round < 8 ? 400 : 0); added++) {
-        const [offset, wait] = [random.uint32() * 1_000, random.below(4) as Wait]
+        const offset = random.uint32() * 1_000
+        const wait = random.below(4) as Wait
         const dueMs = wait === Wait.none ? 0 : timeOf(wait, NOW) + random.below(1_000) - 100
         const reason = '語'.repeat(offset < 2 ** 40 ? random.below(256) : 3)
         const history = wait === Wait.backoff ? { ...NO_HISTORY, failures: 2, reason, worker: 'w' } : NO_HISTORY

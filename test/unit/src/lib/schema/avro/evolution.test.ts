@@ -32,8 +32,10 @@ describe('generated Avro schemas', () => {
     let changedAndCompatible = 0
     let incompatible = 0
     const property = fc.property(evolutions, ({ before, after, values }) => {
-      const [writer, reader] = [parse(before), parse(after)]
-      const [theirWriter, theirReader] = [avscType(before), avscType(after)]
+      const writer = parse(before)
+      const reader = parse(after)
+      const theirWriter = avscType(before)
+      const theirReader = avscType(after)
       const createResolver = (): avsc.Resolver => theirReader.createResolver(theirWriter, { ignoreNamespaces: true })
       if (avroFormat.incompatibilities(reader, writer).length > 0) {
         incompatible++
@@ -59,7 +61,8 @@ describe('generated Avro schemas', () => {
   it("reproduces avsc's bytes from the printed JSON", () => {
     fc.assert(
       fc.property(evolutions, ({ before, values }) => {
-        const [ours, theirs] = [parse(before), avscType(before)]
+        const ours = parse(before)
+        const theirs = avscType(before)
         for (const payload of values.map((value) => toPayload(theirs, value))) {
           expect(Buffer.from(ours.encode(readJson(printJson(ours.decode(payload)))))).to.deep.equal(payload)
         }

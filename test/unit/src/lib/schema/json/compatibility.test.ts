@@ -7,7 +7,9 @@ import { jsonFormat } from '../../../../../../src/lib/schema/json/json-format.ts
 import { SchemaGenerator, type Schema } from './generated-schemas.ts'
 import { accepts, definitions, parse, ref } from './schemas.ts'
 
-const [TEXT, INTEGER, NUMBER] = [{ type: 'string' }, { type: 'integer' }, { type: 'number' }]
+const TEXT = { type: 'string' }
+const INTEGER = { type: 'integer' }
+const NUMBER = { type: 'number' }
 const open = (properties: Schema, rest: Schema = {}) => ({ type: 'object', properties, ...rest })
 const closed = (properties: Schema, rest: Schema = {}) => open(properties, { additionalProperties: false, ...rest })
 const backward = (old: Schema | string, next: Schema | string, isLenient = false) =>
@@ -92,7 +94,8 @@ describe('JSON Schema compatibility', () => {
     let checked = 0
     for (let round = 0; round < 1500; round++) {
       const schema = generator.schema()
-      const [a, b] = [parse(schema), parse(generator.change(schema))]
+      const a = parse(schema)
+      const b = parse(generator.change(schema))
       const [reader, writer] = round % 2 === 0 ? [a, b] : [b, a]
       if (jsonFormat.incompatibilities(reader, writer).length > 0) continue
       const values = Array.from({ length: 30 }, () => generator.value()).filter((value) => accepts(writer, value))

@@ -54,7 +54,8 @@ describe('ParserProcess', () => {
 
   it('kills a hung child, ignores its late response and continues', async () => {
     const { time, children, request } = scripted()
-    const [hung, next] = [request(), request()]
+    const hung = request()
+    const next = request()
     children[0]!.message({ kind: 'started' })
     await time.advance(100 + KILL_GRACE_MS)
     children[0]!.message({ kind: 'done', result: 'late' })

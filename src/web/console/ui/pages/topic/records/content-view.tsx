@@ -57,7 +57,8 @@ export function Preview(props: {
   }
   const match = find(text, props.highlight ?? {})
   if (match === null) return <>{props.whole ? printableLines(text) : oneLine(text.slice(0, length))}</>
-  const [start, end] = [Math.max(0, match.index - CONTEXT_CHARACTERS), match.index + match[0].length]
+  const start = Math.max(0, match.index - CONTEXT_CHARACTERS)
+  const end = match.index + match[0].length
   return (
     <>
       {start > 0 && '…'}
@@ -79,7 +80,8 @@ function Formatted({ content, format }: { readonly content: Content; readonly fo
 
 /** Marks a record that is shown raw although it names a schema. Many integer keys only appear to name an unknown one. */
 export function DecodeBadge({ record }: { readonly record: Pick<ListedRecord, 'key' | 'value'> }) {
-  const [key, value] = [record.key?.decoded, record.value?.decoded]
+  const key = record.key?.decoded
+  const value = record.value?.decoded
   if (value?.status === 'failed') return <Badge tone="warn">Not decoded</Badge>
   return key?.status === 'failed' && key.problem !== 'unknown-schema' ? (
     <Badge tone="warn">Key not decoded</Badge>

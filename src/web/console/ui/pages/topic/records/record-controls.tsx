@@ -111,7 +111,9 @@ export function PositionControls(props: {
 export function FilterControls({ view, onRepeat }: { readonly view: RecordView; readonly onRepeat: () => void }) {
   const { selection } = view
   const [, setUrl] = useUrlState()
-  const [text, key, where] = [useDraft(selection.text), useDraft(selection.key), useDraft(selection.where)]
+  const text = useDraft(selection.text)
+  const key = useDraft(selection.key)
+  const where = useDraft(selection.where)
   const filter = { text: text.value, key: key.value, where: where.value.trim() }
   const isApplied = (['text', 'key', 'where'] as const).every((name) => filter[name] === (selection[name] ?? ''))
   return (

@@ -21,7 +21,9 @@ function integerOf(text: string | undefined): number | undefined {
 
 export function viewOf(topic: string, url: UrlState): RecordView {
   const start = STARTS.find((one) => one === url['from']) ?? 'newest'
-  const [key, text, where] = [url['key'] || undefined, url['text'] || undefined, url['where'] || undefined]
+  const key = url['key'] || undefined
+  const text = url['text'] || undefined
+  const where = url['where'] || undefined
   return {
     start,
     order: start === 'newest' || start === 'live' ? 'newest' : 'oldest',

@@ -124,7 +124,8 @@ export function RecordsTab({ topic }: { readonly topic: string }) {
   // The count is kept while another view loads, so that the partition menu does not lose its options.
   const partitionCount = useRef(0)
   partitionCount.current = response?.partitionCount ?? partitionCount.current
-  const [isLive, close] = [view.start === 'live', () => setDialog(undefined)]
+  const isLive = view.start === 'live'
+  const close = () => setDialog(undefined)
   return (
     <Card flush>
       <PositionControls
