@@ -17,7 +17,7 @@ import { topicNameFault } from '../../../src/lib/metadata/topic-name.ts'
 import { resultOf } from '../../cluster/admin-calls.ts'
 import type { BrokerCalls } from '../../cluster/broker-calls.ts'
 import type { MetadataBarrier } from '../../cluster/metadata-barrier.ts'
-import { fetchWorkerQueues } from '../../features/queue/admin/worker-queues.ts'
+import { fetchWorkerQueues } from '../../cluster/worker-queues.ts'
 import { adminCaller, errorFields } from './admin-requests.ts'
 import { ROOT_LOGGER } from './broker-loggers.ts'
 import {

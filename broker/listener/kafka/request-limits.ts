@@ -28,8 +28,8 @@ import {
   electLeaders
 } from '../../../src/lib/kafka/messages/topic-messages.ts'
 import type { Received, Shape } from '../../../src/lib/kafka/schema.ts'
+import { SESSION_PARTITIONS_MAX } from '../../../src/lib/kafka/share-protocol.ts'
 import { RESOURCE_SETTINGS_MAX } from '../../../src/lib/metadata/item-limit.ts'
-import { SESSION_PARTITIONS_MAX } from '../../features/queue/kafka/share-sessions.ts'
 
 /** The maximum length of the lists that are short in every real request. */
 const ITEMS_MAX = SLICE_ELEMENTS

@@ -8,3 +8,6 @@ export const AcknowledgeTypeCode = { GAP: 0, ACCEPT: 1, RELEASE: 2, REJECT: 3, R
 export const ShareAcquireMode = { BATCH_OPTIMIZED: 0, RECORD_LIMIT: 1 } as const
 /** The maximum length of a member id in the requests of a share group. */
 export const MEMBER_ID_LENGTH_MAX = 36
+
+/** The maximum number of partitions in one share session, and in one request. */
+export const SESSION_PARTITIONS_MAX = 10_000

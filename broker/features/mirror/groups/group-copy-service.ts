@@ -9,7 +9,7 @@ import type {
 } from '../../../../src/lib/rpc/messages.ts'
 import { statusOf } from '../../../../src/lib/rpc/status-codec.ts'
 import type { GroupCoordinator } from '../../../group/group-coordinator.ts'
-import { wireStateResult } from '../../queue/share-state-sync.ts'
+import { wireStateResult } from '../../queue/exports.ts'
 
 const GROUPS_MAX = 1_000
 

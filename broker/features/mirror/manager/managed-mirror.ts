@@ -8,7 +8,7 @@ import type { AdminCalls } from '../../../cluster/admin-calls.ts'
 import type { BrokerCalls } from '../../../cluster/broker-calls.ts'
 import type { InternalTopics } from '../../../cluster/internal-topic-creator.ts'
 import type { MirrorCalls } from '../mirror-calls.ts'
-import type { LetterTopics } from '../../queue/dead/letter-topics.ts'
+import type { LetterTopics } from '../../queue/exports.ts'
 import type { BrokerCall } from '../schemas/registry-client.ts'
 
 export const CONTROLLER_CALL = { timeoutMs: 15_000 }

@@ -15,9 +15,7 @@ import {
 } from '../../../group/share/delivery-state.ts'
 import { redrivenCounts } from '../../../group/share/held-letters.ts'
 import type { SharePage } from '../../../group/share/share-requests.ts'
-import { BlockedKeys } from '../../queue/dead/blocked-keys.ts'
-import { ParkedPage, Wait } from '../../queue/schedule/parked-page.ts'
-import { pageChecksum } from '../../queue/state-pages.ts'
+import { BlockedKeys, pageChecksum, ParkedPage, Wait } from '../../queue/exports.ts'
 import type { LetterPage } from './letter-copies.ts'
 
 export interface CopiedState {

@@ -2,11 +2,7 @@
 
 import { valueOf } from '../../../../src/lib/base/error-code.ts'
 import { PageKind, stateStartingAt } from '../../../group/share/delivery-state.ts'
-import { decodeLetterPage } from '../../queue/dead/letter-index.ts'
-import { isLetterPage } from '../../queue/admin/exported-state.ts'
-import { totalSize } from '../../queue/record-runs.ts'
-import { ParkedPage } from '../../queue/schedule/parked-page.ts'
-import type { OffsetRange } from '../../queue/share-types.ts'
+import { decodeLetterPage, isLetterPage, ParkedPage, totalSize, type OffsetRange } from '../../queue/exports.ts'
 import { ANY_INSTANT } from './copied-state.ts'
 import { NO_SNAPSHOT, type Snapshot } from './snapshots.ts'
 

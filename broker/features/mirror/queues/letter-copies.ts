@@ -4,13 +4,22 @@
 import { weirError } from '../../../../src/lib/base/error-code.ts'
 import type { ExportedDeadLetter } from '../../../../src/lib/rpc/messages.ts'
 import type { SharePage } from '../../../group/share/share-requests.ts'
-import { contentOf, NO_CONTENT } from '../../queue/dead/letter-format.ts'
-import { decodeLetterPage, encodeLetterPage, isIn } from '../../queue/dead/letter-index.ts'
-import { LetterSender, type Letter, type LetterSenderDependencies } from '../../queue/dead/letter-sender.ts'
-import type { LetterSource } from '../../queue/dead/letter-topics.ts'
-import { recordIn } from '../../queue/jobs/job-content.ts'
-import { isLetterPage } from '../../queue/admin/exported-state.ts'
-import type { IndexEntry, LetterPosition, PartitionId } from '../../queue/share-types.ts'
+import {
+  contentOf,
+  decodeLetterPage,
+  encodeLetterPage,
+  isIn,
+  isLetterPage,
+  LetterSender,
+  NO_CONTENT,
+  recordIn,
+  type IndexEntry,
+  type Letter,
+  type LetterPosition,
+  type LetterSenderDependencies,
+  type LetterSource,
+  type PartitionId
+} from '../../queue/exports.ts'
 import type { Snapshot } from './snapshots.ts'
 
 export interface LetterPage {

@@ -22,8 +22,7 @@ import type { BrokerCalls } from '../../../cluster/broker-calls.ts'
 import { coordinatorPartition } from '../../../coordinator/coordinator-location.ts'
 import { decodeDeliveryState, type DeliveryState } from '../../../group/share/delivery-state.ts'
 import type { SharePage } from '../../../group/share/share-requests.ts'
-import { pageDigest, withDigest } from '../../queue/admin/exported-state.ts'
-import { EXPORT_DIGESTS_MAX, EXPORT_ITEMS_MAX } from '../../queue/admin/queue-export.ts'
+import { EXPORT_DIGESTS_MAX, EXPORT_ITEMS_MAX, pageDigest, withDigest } from '../../queue/exports.ts'
 
 /** The state of one queue in one partition at one instant. */
 export interface Snapshot {

@@ -12,9 +12,7 @@ import { faultOf } from '../../../../src/lib/rpc/status-codec.ts'
 import type { CopyRound } from '../../../group/offsets/copy-requests.ts'
 import { recordBytesOf, SHARE_BATCH_BYTES } from '../../../group/share/share-records.ts'
 import { NO_STATE, type SharePage, type ShareStateUpdate } from '../../../group/share/share-requests.ts'
-import { exportState } from '../../queue/admin/exported-state.ts'
-import type { PartitionId } from '../../queue/share-types.ts'
-import { newOwner, splitPages } from '../../queue/state-writer.ts'
+import { exportState, newOwner, splitPages, type PartitionId } from '../../queue/exports.ts'
 import { COORDINATOR_CALLER, type LocalCoordinators } from './snapshots.ts'
 
 export interface StateChange extends PartitionId {

@@ -7,14 +7,12 @@ import type { TableBudget } from '../../../../src/lib/base/memory/table-budget.t
 import { principalText } from '../../../../src/lib/base/principal.ts'
 import { StringMap } from '../../../../src/lib/base/string-map.ts'
 import type { BrokerConfig } from '../../../../src/lib/config/keys.ts'
-import { ShareSessionEpoch } from '../../../../src/lib/kafka/share-protocol.ts'
+import { SESSION_PARTITIONS_MAX, ShareSessionEpoch } from '../../../../src/lib/kafka/share-protocol.ts'
 import type { MetadataImage } from '../../../../src/lib/metadata/image.ts'
 import type { Metrics } from '../../../../src/lib/ports.ts'
 import type { OffsetRange, PartitionId, ShareConsumer, Shares } from '../share-types.ts'
 import type { ConnectionContext } from '../../../listener/kafka/dispatch.ts'
 
-/** The maximum number of partitions in one session, and in one request. */
-export const SESSION_PARTITIONS_MAX = 10_000
 /** The maximum number of partitions in all sessions together. */
 const PARTITIONS_MAX = 500_000
 /** Estimates of the memory of a session, and of each of its partitions. */

@@ -1,0 +1,3 @@
+// What other features may import from the mirrors.
+
+export { SourceSampler } from './manager/source-sampler.ts'

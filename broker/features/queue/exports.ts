@@ -1,0 +1,17 @@
+// What other features may import from the queues.
+
+export { exportState, isLetterPage, pageDigest, withDigest } from './admin/exported-state.ts'
+export { EXPORT_DIGESTS_MAX, EXPORT_ITEMS_MAX } from './admin/queue-export.ts'
+export { BlockedKeys } from './dead/blocked-keys.ts'
+export { contentOf, NO_CONTENT } from './dead/letter-format.ts'
+export { decodeLetterPage, encodeLetterPage, isIn } from './dead/letter-index.ts'
+export { LetterSender, type Letter, type LetterSenderDependencies } from './dead/letter-sender.ts'
+export type { LetterSource, LetterTopics } from './dead/letter-topics.ts'
+export { recordIn } from './jobs/job-content.ts'
+export { totalSize } from './record-runs.ts'
+export { redactLetters, redactNamedLetters, redactQueueState } from './redaction.ts'
+export { ParkedPage, Wait } from './schedule/parked-page.ts'
+export { wireStateResult } from './share-state-sync.ts'
+export type { IndexEntry, LetterPosition, OffsetRange, PartitionId } from './share-types.ts'
+export { pageChecksum } from './state-pages.ts'
+export { newOwner, splitPages } from './state-writer.ts'
