@@ -223,6 +223,7 @@ module.exports = {
     only(
       'broker/cluster/',
       'broker/coordinator/coordinator-location[.]ts$',
+      'src/lib/config/worker-queue-lookup[.]ts$',
       ports,
       'src/lib/(access|base|metadata|rpc|time)/'
     ),
@@ -234,40 +235,8 @@ module.exports = {
       'src/lib/storage/(aborted-index|tier-state)[.]ts$',
       'src/lib/(access|base|records|metadata|rpc)/'
     ),
-    only(
-      'broker/features/bucket/',
-      'broker/(log|replica|cluster|coordinator|group|transaction)/',
-      ports,
-      keys,
-      'src/lib/(access|archive|base|records|metadata|rpc|storage)/'
-    ),
-    only(
-      'broker/features/records/',
-      'broker/(replica|cluster)/',
-      'broker/log/producer/(producer-(generations|state)|tracked-producer)[.]ts$',
-      ports,
-      consumer,
-      'src/lib/(access|base|records|metadata|rpc)/'
-    ),
     only('broker/coordinator/', ports, 'src/lib/(base|kafka|records|metadata)/'),
-    only(
-      'broker/features/schema/',
-      'broker/(coordinator|cluster)/',
-      ports,
-      keys,
-      'src/lib/schema/(contract|contract-types|errors|parser/port)[.]ts$',
-      'src/lib/(access|base|metadata|records|rpc)/'
-    ),
     only('broker/group/', 'broker/coordinator/', ports, 'src/lib/(access|base|kafka|records|metadata)/'),
-    only(
-      'broker/features/queue/',
-      'broker/log/(cleanup/hold|cleanup/plan|hosted-log)[.]ts$',
-      'src/lib/authentication/owner-digest[.]ts$',
-      'broker/(replica|group|coordinator|cluster)/',
-      ports,
-      keys,
-      'src/lib/(access|base|records|metadata|rpc)/'
-    ),
     only(
       'broker/transaction/',
       'broker/(coordinator|cluster)/',
@@ -277,18 +246,43 @@ module.exports = {
     ),
     only(
       'broker/listener/grpc/',
-      'broker/(replica|group|share|transaction|coordinator|cluster|mirror|remote|schema)/',
+      'broker/(replica|group|transaction|coordinator|cluster)/',
       ports,
       'src/lib/(access|base|records|metadata|rpc)/'
     ),
     only(
       'broker/listener/kafka/',
-      'broker/(replica|group|share|transaction|coordinator|cluster)/',
+      'broker/(replica|group|transaction|coordinator|cluster)/',
       ports,
       keys,
       'src/lib/config/kafka-broker-keys[.]ts$',
       'src/lib/(access|base|records|metadata|authentication|kafka|observe)/'
     ),
+    only(
+      'broker/features/',
+      'broker/core[.]ts$',
+      'broker/(cluster|coordinator|group|listener/kafka|log|replica|transaction)/',
+      consumer,
+      'src/client/schema/(import/|(builtin-registry|external-registry|registry-types)[.]ts$)',
+      ports,
+      keys,
+      'src/lib/config/key[.]ts$',
+      'src/lib/authentication/owner-digest[.]ts$',
+      'src/lib/schema/(contract|contract-types|errors|parser/port)[.]ts$',
+      'src/lib/(access|archive|base|kafka|kafka-client|metadata|records|rpc|storage)/'
+    ),
+    {
+      name: 'only-the-list-imports-features',
+      severity: 'error',
+      from: { path: production, pathNot: '^broker/features(/|[.]ts$)' },
+      to: { path: '^broker/features/' }
+    },
+    {
+      name: 'a-feature-imports-only-the-exports-of-another',
+      severity: 'error',
+      from: { path: '^broker/features/([^/]+)/' },
+      to: { path: '^broker/features/', pathNot: ['^broker/features/$1/', '^broker/features/[^/]+/exports[.]ts$'] }
+    },
     only(
       'broker/',
       'src/lib/schema/(contract|contract-types|errors|parser/port)[.]ts$',

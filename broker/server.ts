@@ -1,5 +1,5 @@
-// The composition root of a broker. It creates the components with the builders in ./wiring, and defines the order in
-// which they start and shut down.
+// The composition root of a broker. It creates the core with the builders in ./wiring, attaches the features of
+// ./features.ts, and defines the order in which they start and shut down.
 
 import type { Access } from '../src/lib/access/authorizer.ts'
 import type { Authenticator } from '../src/lib/authentication/authenticator.ts'
@@ -20,30 +20,28 @@ import { DirectoryEpochs } from './cluster/directory-epochs.ts'
 import type { LoadReporter } from './cluster/load-reporter.ts'
 import { LogEndReports } from './cluster/log-end-reports.ts'
 import type { MetadataLoader } from './cluster/metadata-loader.ts'
+import type { BrokerCore, Feature } from './core.ts'
+import { createFeatures } from './features.ts'
 import { SegmentCleaner, type SegmentCleaning } from './log/compaction/segment-cleaner.ts'
 import { DiskWatchdog } from './log/directory/disk-watchdog.ts'
 import type { LogManager } from './log/log-manager.ts'
 import type { SearchBatches } from './log/segment/timestamp-search.ts'
-import { Archives } from './features/bucket/archives.ts'
 import type { RecompressBatch } from './replica/produce/batch-recompression.ts'
 import type { ReplicaManager } from './replica/replica-manager.ts'
 import { HoldMonitor } from './replica/status/hold-monitor.ts'
 import { UsageMeter } from './replica/status/usage-meter.ts'
 import type { ValidateBatch } from './replica/produce/validation-queue.ts'
 import type { FindLocalHost } from './wiring/advertised-addresses.ts'
+import { attachFeatures, featureShutdownOrder } from './wiring/attach-features.ts'
 import { closeInOrder, type Closeable, type Startable } from './wiring/components.ts'
 import { createCoordinators, type Coordinators } from './wiring/coordinators.ts'
-import { attachQueueHolds } from './features/queue/hold/create-queue-holds.ts'
 import { createFilePublication } from './wiring/file-publication.ts'
 import { GroupLagMetrics } from './wiring/group-lag.ts'
 import { openListeners, type BrokerListeners } from './wiring/listeners.ts'
-import { createQueueMetrics } from './features/queue/queue-metrics.ts'
 import { followFeatureLevel } from './wiring/feature-level.ts'
 import { createLoadReporter } from './wiring/create-load-reporter.ts'
 import { openLogs } from './wiring/logs.ts'
 import { createMembership, type ClusterMembership } from './wiring/membership.ts'
-import { createMirrors, type Mirrors } from './features/mirror/feature.ts'
-import { createRemote, type Remote } from './features/bucket/feature.ts'
 import { VotersFile } from './wiring/voters-file.ts'
 import { createReplication, type Replication } from './wiring/replication.ts'
 import { sampleBrokerMetrics } from './wiring/sampled-metrics.ts'
@@ -80,9 +78,8 @@ export interface RunningBroker {
   readonly authenticator: Authenticator | undefined
   readonly access: Access
   /**
-   * Shuts down gracefully: requests a last restore point, waits up to `drain.timeout.ms` for leadership and
-   * subscribers to move to other brokers, responds to parked requests, flushes the logs and writes the clean shutdown
-   * marker.
+   * Shuts down gracefully: waits up to `drain.timeout.ms` for leadership to move to other brokers, closes the features,
+   * responds to parked requests, flushes the logs and writes the clean shutdown marker.
    */
   close(): Promise<void>
 }
@@ -114,7 +111,7 @@ export interface BrokerOptions extends MemoryOptions {
     readonly metadata: MetadataLoader
     readonly memory: MemoryBudget
     readonly groups: Coordinators['groups']
-    readonly shares: Coordinators['shares']
+    readonly features: readonly Feature[]
   }) => void
 }
 
@@ -126,8 +123,7 @@ interface BrokerComponents {
   readonly security: Security
   readonly replication: Replication
   readonly coordinators: Coordinators
-  readonly mirrors: Mirrors
-  readonly remote: Remote
+  readonly features: readonly Feature[]
   readonly logEndReports: LogEndReports
   readonly loadReporter: LoadReporter
   readonly groupLag: GroupLagMetrics
@@ -198,27 +194,29 @@ async function createComponents(
   followFeatureLevel(metadata, logs, metrics)
   const directoryEpochs = new DirectoryEpochs({ brokerId, timers, metadata, lifecycle, logs })
   const security = createSecurity(config, ports, metadata)
-  const archives = new Archives(ports, config, membership.image)
   const replication = createReplication(config, ports, membership, logs, options)
   const { replicas } = replication
-  const coordinators = await createCoordinators(config, ports, membership, replicas, security.access, memory)
+  const coordinators = createCoordinators(config, ports, membership, replicas, security.access, memory)
   const logEndReports = new LogEndReports({ brokerId, timers, logger, link, metadata, replicas, brokerEpoch })
   const loadReporter = createLoadReporter(config, ports, membership, logs, replicas)
-  const { groups, shares } = coordinators
-  const mirrors = createMirrors(ports, membership, { access: security.access, coordinators, memory, replicas })
-  const remote = createRemote(ports, membership, {
-    search: options.search,
-    access: security.access,
-    archives,
-    coordinators,
+  const { groups } = coordinators
+  const core: BrokerCore = {
+    ...ports,
+    ...membership,
+    ...security,
+    ...coordinators,
+    config,
     logs,
+    replicas,
     memory,
-    replicas
-  })
-  attachQueueHolds(ports, membership, { logs, queueHolds: coordinators.queueHolds, replicas })
-  const queues = createQueueMetrics(config, ports, membership, security.access, groups)
+    search: options.search,
+    publishedOffset: () => metadata.publishedOffset
+  }
+  const features = await createFeatures(core)
+  attachFeatures(features, core, metadata, coordinators)
   const holds = new HoldMonitor({ access: security.access, clock, logs, metrics, replicas, timers })
-  const groupLag = new GroupLagMetrics({ clock, timers, metrics, onInternalError, groups, brokerCalls, queues, holds })
+  const others = [...features.flatMap(({ measure }) => measure ?? []), () => holds.measure()]
+  const groupLag = new GroupLagMetrics({ clock, timers, metrics, onInternalError, groups, brokerCalls, others })
   sampleBrokerMetrics(config, ports, replicas, coordinators)
   const directory = new DataDirectoryMonitor({
     dir: config['data.dir'],
@@ -229,7 +227,7 @@ async function createComponents(
     lostFile: () => logs.findLostFile(),
     onLost: (path) => void exitAfterDirectoryLoss(path, ports, membership, replicas)
   })
-  options.observe?.({ clock, logs, replicas, metadata, memory, groups, shares })
+  options.observe?.({ clock, logs, replicas, metadata, memory, groups, features })
   try {
     const listeners = await openListeners(
       config,
@@ -240,8 +238,7 @@ async function createComponents(
         replicas,
         losses: replication.losses,
         coordinators,
-        mirrors,
-        remote,
+        features,
         logs,
         memory,
         holds,
@@ -260,8 +257,7 @@ async function createComponents(
       security,
       replication,
       coordinators,
-      mirrors,
-      remote,
+      features,
       logEndReports,
       loadReporter,
       groupLag,
@@ -307,9 +303,7 @@ function startupOrder(hooks: BrokerLifecycleHooks, components: BrokerComponents)
 function shutdownOrder(components: BrokerComponents): readonly Closeable[] {
   const { coordinators, groupLag, listeners, logEndReports, membership, replication } = components
   return [
-    listeners.records,
-    components.mirrors,
-    components.remote,
+    ...featureShutdownOrder(components.features),
     replication.isrUpdates,
     replication.failedReplicas,
     replication.repairs,
@@ -317,10 +311,7 @@ function shutdownOrder(components: BrokerComponents): readonly Closeable[] {
     groupLag,
     logEndReports,
     components.loadReporter,
-    coordinators.queueMarks,
-    coordinators.shares,
-    ...coordinators.runtimes,
-    coordinators.schemas,
+    coordinators,
     coordinators.internalTopics,
     replication.replicas,
     components.directoryEpochs,
@@ -336,13 +327,14 @@ function shutdownOrder(components: BrokerComponents): readonly Closeable[] {
 }
 
 async function shutDown(config: BrokerConfig, components: BrokerComponents): Promise<void> {
-  const { directory, listeners, logs, membership } = components
+  const { directory, features, listeners, logs, membership } = components
   directory.close()
   membership.readiness.close()
   listeners.grpc.setServing(false)
-  await components.remote.takeLastPoint()
-  const drained = membership.lifecycle.drain(config['drain.timeout.ms'])
-  await Promise.all([drained, listeners.records.handOver(drained, config['drain.timeout.ms'])])
+  for (const { beforeDrain } of features) if (beforeDrain !== undefined) await beforeDrain()
+  const timeoutMs = config['drain.timeout.ms']
+  const drained = membership.lifecycle.drain(timeoutMs)
+  await Promise.all([drained, ...features.flatMap(({ duringDrain }) => duringDrain?.(drained, timeoutMs) ?? [])])
   const { brokerEpoch } = membership.lifecycle
   await closeInOrder(shutdownOrder(components))
   await logs.close(brokerEpoch)

@@ -68,16 +68,12 @@ const FORBIDDEN: readonly (readonly [string, string, string])[] = [
   ['broker/replica/p20.ts', 'broker/group/state.ts', 'broker/replica/ imports only allowed layers'],
   ['broker/coordinator/p21.ts', 'broker/log/segment/segment.ts', 'broker/coordinator/ imports only allowed layers'],
   ['broker/group/p22.ts', 'broker/replica/produce/produce.ts', 'broker/group/ imports only allowed layers'],
+  ['broker/features/queue/p135.ts', 'broker/wiring/logs.ts', 'broker/features/ imports only allowed layers'],
+  ['broker/wiring/p179.ts', 'broker/features/queue/feature.ts', 'only-the-list-imports-features'],
   [
-    'broker/features/queue/p135.ts',
-    'broker/log/segment/segment.ts',
-    'broker/features/queue/ imports only allowed layers'
-  ],
-  ['broker/features/records/p179.ts', 'broker/group/state.ts', 'broker/features/records/ imports only allowed layers'],
-  [
-    'broker/features/schema/p171.ts',
-    'broker/replica/produce/produce.ts',
-    'broker/features/schema/ imports only allowed layers'
+    'broker/features/mirror/p171.ts',
+    'broker/features/queue/feature.ts',
+    'a-feature-imports-only-the-exports-of-another'
   ],
   ['broker/transaction/p23.ts', 'broker/replica/produce/produce.ts', 'broker/transaction/ imports only allowed layers'],
   ['broker/listener/grpc/p24.ts', 'broker/log/segment/segment.ts', 'broker/listener/grpc/ imports only allowed layers'],
@@ -131,7 +127,7 @@ const FORBIDDEN: readonly (readonly [string, string, string])[] = [
   ['broker/p190.ts', 'node-forge', 'node-forge is restricted to listed importers'],
   ['broker/p191.ts', '@aws-sdk/client-s3', '@aws-sdk/client-s3 is restricted to listed importers'],
   ['src/lib/archive/p192.ts', 'src/lib/os/system.ts', 'src/lib/archive/ imports only allowed layers'],
-  ['broker/features/bucket/p193.ts', 'src/lib/os/system.ts', 'broker/features/bucket/ imports only allowed layers'],
+  ['broker/features/bucket/p193.ts', 'src/lib/os/system.ts', 'broker/features/ imports only allowed layers'],
   ['controller/history/p134.ts', 'src/lib/ports.ts', 'controller/history/ imports only allowed layers'],
   ['broker/p49.ts', 'yaml', 'yaml is restricted to listed importers'],
   ['broker/p50.ts', 'commander', 'commander is restricted to listed importers'],
@@ -163,6 +159,9 @@ const ALLOWED: readonly (readonly [string, string])[] = [
   ['broker/log/a12.ts', 'node:path'],
   ['broker/listener/kafka/a13.ts', 'src/lib/kafka/api.ts'],
   ['broker/program.ts', 'broker/server.ts'],
+  ['broker/features.ts', 'broker/features/queue/feature.ts'],
+  ['broker/features/mirror/a16.ts', 'broker/features/queue/exports.ts'],
+  ['broker/features/queue/dead/a17.ts', 'broker/features/queue/feature.ts'],
   ['test/a14.test.ts', 'broker/log/segment/segment.ts'],
   ['test/a15.test.ts', 'chai']
 ]

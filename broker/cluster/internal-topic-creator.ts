@@ -1,6 +1,7 @@
 // Creates the internal topics in which coordinators store their state. A topic is created when its coordinator is first
 // needed. If too few brokers were available at that time, replicas are added later.
 
+import { assert } from '../../src/lib/base/assert.ts'
 import { noop } from '../../src/lib/base/async.ts'
 import { every } from '../../src/lib/base/background-task.ts'
 import { getOrCreate } from '../../src/lib/base/maps.ts'
@@ -21,14 +22,18 @@ export interface InternalTopicsDependencies extends TopicCreationDependencies, B
 export class InternalTopics {
   readonly #deps: InternalTopicsDependencies
   readonly #boundary: ErrorBoundary
-  readonly #topics: ReadonlyMap<string, MissingTopic>
+  readonly #topics = new Map<string, MissingTopic>()
   readonly #creations = new Map<string, Promise<void>>()
   #stopChecks = noop
 
-  constructor(deps: InternalTopicsDependencies, topics: readonly MissingTopic[]) {
+  constructor(deps: InternalTopicsDependencies) {
     this.#deps = deps
     this.#boundary = new ErrorBoundary(deps, { task: 'internal topics' })
-    this.#topics = new Map(topics.map((topic) => [topic.name, topic]))
+  }
+
+  add(topic: MissingTopic): void {
+    assert(!this.#topics.has(topic.name), `the internal topic ${topic.name} is defined twice`)
+    this.#topics.set(topic.name, topic)
   }
 
   start(): void {

@@ -93,11 +93,16 @@ export interface GroupAdmission {
   ask(transaction: CommitTransaction, producer: ProducerIdAndEpoch): Promise<Fault | undefined>
 }
 
-export class GroupCoordinator {
-  /** A reset of a share group responds only after this has resolved. */
-  onShareReset: ((topics: readonly StoredTopic[]) => Promise<void>) | undefined
+export interface ShareGroupHooks {
   /** Precedes a reset or a deletion of a share group's states, and prevents it by resolving with an error. */
-  beforeShareDiscard: ((topics: readonly StoredTopic[]) => Promise<Fault | undefined>) | undefined
+  beforeDiscard(topics: readonly StoredTopic[]): Promise<Fault | undefined>
+  /** A reset of a share group responds only after this has resolved. */
+  afterReset(topics: readonly StoredTopic[]): Promise<void>
+}
+
+export class GroupCoordinator {
+  /** See `Feature.shareGroupHooks`. */
+  shareHooks: ShareGroupHooks | undefined
   readonly #runtime: CoordinatorRuntime<GroupRecord, GroupShard>
   readonly #access: Access
   readonly #timers: Timers
@@ -350,7 +355,7 @@ export class GroupCoordinator {
       ? errFrom(refusal)
       : await callShardAsync(found, ({ shares }) => shares.reset(groupId, allowed), errFrom)
     if (reset.ok)
-      await this.onShareReset?.(
+      await this.shareHooks?.afterReset(
         callShard(
           found,
           ({ shares }) => shares.topicsOf(groupId),
@@ -397,7 +402,7 @@ export class GroupCoordinator {
       },
       () => []
     )
-    return topics.length === 0 ? undefined : this.beforeShareDiscard?.(topics)
+    return topics.length === 0 ? undefined : this.shareHooks?.beforeDiscard(topics)
   }
 
   /** `topicId` is that of the dead-letter topic. The caller authorizes the redrive. */

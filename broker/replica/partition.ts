@@ -52,8 +52,7 @@ export class Partition {
   conflict: MissingRecords | undefined
   /** The highest log start offset that this replica knows to have come from a leader, itself included. */
   confirmedLogStart = 0
-  /** Set while the leader rejects producers and mirrors. See `HoldLimiter`. */
-  heldWrites: HeldWrites | undefined
+  #heldWrites: HeldWrites | undefined
   #recompression: BatchRecompression | undefined
   #admission: TransactionAdmission | undefined
   readonly #deps: PartitionDependencies
@@ -109,6 +108,16 @@ export class Partition {
       this.retire(ErrorCode.KAFKA_STORAGE_ERROR)
       this.#deps.onOffline(this)
     }
+  }
+
+  /** Defined while the leader rejects writes, because a hold keeps its disk from being freed. */
+  get heldWrites(): HeldWrites | undefined {
+    return this.#heldWrites
+  }
+
+  /** Rejects writes for this reason, until it is called with undefined. */
+  holdWrites(reason: HeldWrites | undefined): void {
+    this.#heldWrites = reason
   }
 
   get recompression(): BatchRecompression {

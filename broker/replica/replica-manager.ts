@@ -24,7 +24,7 @@ import type { PartitionLog } from '../log/partition-log.ts'
 import { keepDeletedReplicas } from './deleted-replicas.ts'
 import { appendMissedMarkers } from './produce/marker-append.ts'
 import { LeaderPreparations } from './leader-preparations.ts'
-import type { JobTopicMarker } from '../features/queue/hold/job-topic-marker.ts'
+import type { ProduceStage } from './produce/produce-stage.ts'
 import { ValidationQueue, type ValidateBatch } from './produce/validation-queue.ts'
 import type { FailedReplica, ReplicaName } from './recovery/failed-replicas.ts'
 import { mayHoldLostRecords } from './replication/divergence.ts'
@@ -80,8 +80,8 @@ export class ReplicaManager {
   readonly leaderThrottle: ReplicationThrottle
   /** Called when a replica becomes leader in a new epoch. Its `watchers` are notified when it loses leadership. */
   onBecomeLeader: ((partition: Partition) => void) | undefined
-  /** Set when the broker creates its queues. */
-  jobTopics: JobTopicMarker | undefined
+  /** See `Feature.produceStage`. */
+  produceStage: ProduceStage | undefined
   readonly #deps: ReplicaManagerDependencies
   readonly #followerThrottle: ReplicationThrottle
   readonly #partitionDeps: PartitionDependencies

@@ -1,11 +1,12 @@
-// Creates a broker's group and transaction coordinators, and attaches them to the partitions that the broker leads.
+// Creates a broker's group and transaction coordinators, and attaches every coordinator to the partitions that the
+// broker leads.
 
 import type { Access } from '../../src/lib/access/authorizer.ts'
 import type { MemoryBudget } from '../../src/lib/base/memory/memory-budget.ts'
 import { NODE } from '../../src/lib/base/principal.ts'
 import type { BrokerConfig } from '../../src/lib/config/keys.ts'
 import { coordinatorTopic } from '../../src/lib/metadata/coordinator-topic.ts'
-import { DEAD_JOBS_NAMES, OFFSETS_TOPIC, SCHEMAS_TOPIC } from '../../src/lib/metadata/topic-name.ts'
+import { OFFSETS_TOPIC } from '../../src/lib/metadata/topic-name.ts'
 import type { Ports } from '../../src/lib/ports.ts'
 import { fetchLogStarts } from '../cluster/high-watermarks.ts'
 import { InternalTopics } from '../cluster/internal-topic-creator.ts'
@@ -20,18 +21,12 @@ import { GroupCoordinator, type GroupAdmission } from '../group/group-coordinato
 import type { ReplicaManager } from '../replica/replica-manager.ts'
 import type { AddOrVerifyPartition } from '../replica/produce/transaction-admission.ts'
 import { toOffsetCommitFault, createPartitionVerifier } from '../transaction/partition-verification.ts'
-import type { QueueHolds } from '../features/queue/hold/queue-holds.ts'
-import type { QueueMarks } from '../features/queue/hold/queue-marks.ts'
-import type { ShareManager } from '../features/queue/share-manager.ts'
 import { TransactionCoordinator } from '../transaction/transaction-coordinator.ts'
 import { createEpochFetcher, createCoordinatorLog } from './coordinator-partition.ts'
 import { createGroupRuntime, offsetsTopic } from './create-group-coordinator.ts'
-import { createQueueHolds } from '../features/queue/hold/create-queue-holds.ts'
-import { createSchemaRegistry, schemasTopic, type SchemaRegistryParts } from '../features/schema/feature.ts'
-import { createShares, deadJobsTopic } from '../features/queue/create-shares.ts'
 import { createTransactionRuntime, transactionsTopic } from './create-transaction-coordinator.ts'
 import type { ClusterMembership } from './membership.ts'
-import { openPendingMarks } from '../features/queue/hold/pending-marks.ts'
+import { createShareSettings } from './share-settings.ts'
 
 /** The methods of a coordinator runtime that do not depend on its record type. */
 type AnyCoordinatorRuntime = Pick<
@@ -39,35 +34,35 @@ type AnyCoordinatorRuntime = Pick<
   'lead' | 'endTransaction' | 'metadataChanged' | 'countUnavailable' | 'close'
 >
 
-/** One kind of coordinator, and the internal topic that stores its state. */
-interface HostedCoordinator {
+export interface InternalTopic {
   readonly topic: MissingTopic
-  readonly runtime: AnyCoordinatorRuntime
+  /** The coordinator whose state the topic stores, if any. */
+  readonly runtime?: AnyCoordinatorRuntime
 }
 
 export interface Coordinators {
-  /** The runtimes of all coordinators, in shutdown order. */
+  /** The runtimes of all coordinators, including those of features. */
   readonly runtimes: readonly AnyCoordinatorRuntime[]
   readonly groups: GroupCoordinator
-  readonly shares: ShareManager
-  readonly queueHolds: QueueHolds
-  readonly queueMarks: QueueMarks
-  readonly schemas: SchemaRegistryParts
+  readonly shareSettingsOf: ReturnType<typeof createShareSettings>
   readonly transactions: TransactionCoordinator
   readonly addOrVerifyPartition: AddOrVerifyPartition
   readonly producerIds: ProducerIdManager
   readonly internalTopics: InternalTopics
+  /** Must be called before the first metadata is applied. */
+  addInternalTopic(topic: InternalTopic): void
+  /** Closes the group and transaction coordinators. */
+  close(): void
 }
 
-export async function createCoordinators(
+export function createCoordinators(
   config: BrokerConfig,
   ports: Ports,
   membership: ClusterMembership,
   replicas: ReplicaManager,
   access: Access,
   memory: MemoryBudget
-): Promise<Coordinators> {
-  const pendingMarks = await openPendingMarks(ports, config['data.dir'])
+): Coordinators {
   const { clock, logger, onInternalError, timers } = ports
   const { adminCalls, brokerCalls, brokerEpoch, brokerId, image, link } = membership
   const producerIds = new ProducerIdManager({ access, brokerId, clock, timers, link, brokerEpoch })
@@ -87,76 +82,72 @@ export async function createCoordinators(
     tables: memory.tables
   })
   const barrier = new MetadataBarrier({ calls: adminCalls, clock, timers, image })
-  const schemas = createSchemaRegistry(config, ports, membership, replicas, {
-    access,
-    catchUp: () => barrier.catchUp(NODE),
-    createTopic: (): Promise<void> => internalTopics.ensure(SCHEMAS_TOPIC)
-  })
-  const hosted: readonly HostedCoordinator[] = [
-    { topic: offsetsTopic(config), runtime: groupShards },
-    { topic: transactionsTopic(config), runtime: transactionShards },
-    { topic: schemasTopic(config), runtime: schemas.runtime }
-  ]
-  attachCoordinators(hosted, ports, membership, replicas)
   const addOrVerifyPartition = createPartitionVerifier({ brokerCalls, clock, timers, image })
   const admission = createGroupAdmission(membership, replicas, addOrVerifyPartition)
   const groups = new GroupCoordinator(groupShards, access, admission, timers, {
     fetchLogStarts: (all) => fetchLogStarts(brokerCalls, all),
     awaitUndeletes: createUndeleteBarrier(() => barrier.catchUp(NODE), image)
   })
-  const internalTopics = new InternalTopics(
-    { brokerId, clock, timers, logger, onInternalError, calls: adminCalls, image },
-    [...hosted.map(({ topic }) => topic), ...DEAD_JOBS_NAMES.map((name) => deadJobsTopic(name, config))]
-  )
-  const shares = createShares(config, ports, membership, {
-    access,
-    groups,
-    internalTopics,
-    pendingMarks,
-    replicas,
-    tables: memory.tables
+  const internalTopics = new InternalTopics({
+    brokerId,
+    clock,
+    timers,
+    logger,
+    onInternalError,
+    calls: adminCalls,
+    image
   })
-  memory.caches.addBorrowing('queueBatchCache', shares.batchCache)
-  memory.caches.addBorrowing('deadLetterCache', shares.letters.cache)
+  const { host, runtimes } = createCoordinatorHost(ports, membership, replicas)
+  const addInternalTopic = ({ runtime, topic }: InternalTopic) => {
+    internalTopics.add(topic)
+    if (runtime !== undefined) host(topic.name, runtime)
+  }
+  addInternalTopic({ topic: offsetsTopic(config), runtime: groupShards })
+  addInternalTopic({ topic: transactionsTopic(config), runtime: transactionShards })
   return {
-    runtimes: hosted.map(({ runtime }) => runtime),
+    runtimes,
     groups,
-    shares,
-    schemas,
-    ...createQueueHolds(config, ports, membership, { groups, replicas, shares }),
+    shareSettingsOf: createShareSettings(config, image),
     transactions: new TransactionCoordinator(transactionShards, access, image),
     addOrVerifyPartition,
     producerIds,
-    internalTopics
+    internalTopics,
+    addInternalTopic,
+    close: () => {
+      groupShards.close()
+      transactionShards.close()
+    }
   }
 }
 
 /**
- * Subscribes the coordinators to three kinds of events: metadata changes, leadership changes in their internal topics,
- * and transaction markers in those topics.
+ * `host` subscribes a coordinator to three kinds of events: metadata changes, leadership changes in its internal topic,
+ * and transaction markers in that topic.
  */
-function attachCoordinators(
-  hosted: readonly HostedCoordinator[],
+function createCoordinatorHost(
   { timers }: Ports,
   { adminCalls, brokerCalls, image, metadata }: ClusterMembership,
   replicas: ReplicaManager
-): void {
+) {
+  const runtimes: AnyCoordinatorRuntime[] = []
+  const byTopic = new Map<string, AnyCoordinatorRuntime>()
   const leadership = { timers, fetchLeaderEpoch: createEpochFetcher(brokerCalls, adminCalls) }
   replicas.onBecomeLeader = (partition) => {
-    for (const { runtime, topic } of hosted) {
-      if (coordinatorTopic(image(), topic.name)?.id !== partition.topicId) continue
-      runtime.lead(createCoordinatorLog(partition, leadership))
-      partition.watchers.add({
-        markerAppended: (producerId, isCommitted) => {
-          runtime.endTransaction(partition.index, producerId, isCommitted)
-        }
-      })
-    }
+    const runtime = byTopic.get(partition.topic)
+    if (runtime === undefined || coordinatorTopic(image(), partition.topic)?.id !== partition.topicId) return
+    runtime.lead(createCoordinatorLog(partition, leadership))
+    partition.watchers.add({
+      markerAppended: (producerId, isCommitted) => {
+        runtime.endTransaction(partition.index, producerId, isCommitted)
+      }
+    })
   }
-  metadata.subscribe((delta, previous, next) => {
-    for (const { runtime } of hosted) runtime.metadataChanged(delta, previous, next)
-    return Promise.resolve()
-  })
+  const host = (topic: string, runtime: AnyCoordinatorRuntime) => {
+    runtimes.push(runtime)
+    byTopic.set(topic, runtime)
+    metadata.subscribe((...change) => Promise.resolve(runtime.metadataChanged(...change)))
+  }
+  return { host, runtimes }
 }
 
 /**

@@ -32,9 +32,8 @@ export interface GroupLagDependencies extends BoundaryDependencies {
   readonly metrics: Metrics
   readonly groups: GroupCoordinator
   readonly brokerCalls: BrokerCalls
-  /** The gauges of queues and holds, which are measured at the same times. */
-  readonly queues?: { measure(): Promise<void> }
-  readonly holds?: { measure(): Promise<void> }
+  /** These measure other gauges, at the same times. */
+  readonly others?: readonly (() => Promise<void>)[]
 }
 
 interface LagLabels extends Readonly<Record<string, string>> {
@@ -61,7 +60,7 @@ export class GroupLagMetrics {
   constructor(deps: GroupLagDependencies) {
     this.#deps = deps
     const boundary = new ErrorBoundary(deps, { task: 'group lag metrics' })
-    const measureAll = () => Promise.all([this.measure(), deps.queues?.measure(), deps.holds?.measure()])
+    const measureAll = () => Promise.all([this.measure(), ...(deps.others ?? []).map((measure) => measure())])
     this.#task = new BackgroundTask(boundary, () => INTERVAL_MS, measureAll)
   }
 

@@ -2,7 +2,6 @@
 
 import { authenticateClients } from '../../src/lib/authentication/delegated-calls.ts'
 import { kafkaListeners, type SecurityProtocol } from '../../src/lib/config/kafka-listeners.ts'
-import { valueOf } from '../../src/lib/base/error-code.ts'
 import type { MemoryBudget } from '../../src/lib/base/memory/memory-budget.ts'
 import { BROKER_KEYS, type BrokerConfig } from '../../src/lib/config/keys.ts'
 import { findMissingAddOns } from '../../src/lib/os/native-package.ts'
@@ -11,24 +10,15 @@ import type { PingRequest, ReplicaRequest } from '../../src/lib/rpc/messages.ts'
 import { methods } from '../../src/lib/rpc/protos.ts'
 import { forNodesOnly } from '../../src/lib/rpc/node-callers.ts'
 import { nodeIdentity } from '../../src/lib/rpc/recipient.ts'
+import type { Feature } from '../core.ts'
 import { adminService } from '../listener/grpc/admin-service.ts'
 import { dataService } from '../listener/grpc/data-service.ts'
 import { groupService } from '../listener/grpc/group-service.ts'
 import { logService } from '../listener/grpc/log-service.ts'
 import { nodeService } from '../listener/grpc/node-service.ts'
-import { queueAdminService } from '../features/queue/admin/queue-admin-service.ts'
-import { queueExport } from '../features/queue/admin/queue-export.ts'
-import { shareLinks } from '../features/queue/admin/share-links.ts'
-import { hasOpenLossOf } from '../features/queue/state-losses.ts'
-import { listQueues } from '../features/queue/hold/queue-listing.ts'
 import { replicaService } from '../listener/grpc/replica-service.ts'
-import { copyGroups, copyShareStates } from '../features/mirror/groups/group-copy-service.ts'
-import { listMirroredOffsets } from '../features/mirror/groups/mirrored-offset-list.ts'
-import { syncShareStates } from '../features/queue/share-state-sync.ts'
 import { transactionLinks } from '../listener/grpc/transaction-links.ts'
-import { schemaService } from '../features/schema/schema-service.ts'
 import { transactionService } from '../listener/grpc/transaction-service.ts'
-import { workService, type WorkService } from '../features/queue/work/work-service.ts'
 import type { KafkaListener } from '../listener/kafka/connections.ts'
 import { kafkaListener } from '../listener/kafka/handlers.ts'
 import { capConnections, maxOpenSegmentFiles } from '../log/directory/file-budget.ts'
@@ -39,14 +29,11 @@ import type { UsageMeter } from '../replica/status/usage-meter.ts'
 import type { LossDependencies } from '../replica/recovery/accept-loss.ts'
 import { allowCompaction } from '../replica/replication/follower-holds.ts'
 import { advertisedAddresses, type BrokerAddresses, type FindLocalHost } from './advertised-addresses.ts'
+import { soleField } from './attach-features.ts'
 import type { Coordinators } from './coordinators.ts'
 import { measureRequests } from './grpc-request-metrics.ts'
 import type { ClusterMembership } from './membership.ts'
-import type { Mirrors } from '../features/mirror/feature.ts'
-import { createRecordsService, type RecordsService } from '../features/records/feature.ts'
-import type { Remote } from '../features/bucket/feature.ts'
 import type { Security } from './security.ts'
-import { createShareSettings } from './share-settings.ts'
 import type { LogManager } from '../log/log-manager.ts'
 import { compileTopicPattern } from './topic-pattern.ts'
 import { TUNNELED_METHODS } from './tunneled-methods.ts'
@@ -69,8 +56,7 @@ export interface RequestBackends {
   readonly replicas: ReplicaManager
   readonly losses: LossDependencies
   readonly coordinators: Coordinators
-  readonly mirrors: Mirrors
-  readonly remote: Remote
+  readonly features: readonly Feature[]
   readonly holds: HoldMonitor
   readonly usage: UsageMeter
   readonly logs: LogManager
@@ -80,7 +66,6 @@ export interface RequestBackends {
 export interface BrokerListeners {
   readonly grpc: Listener
   readonly kafka: KafkaListener
-  readonly records: RecordsService
   readonly advertised: BrokerAddresses
 }
 
@@ -98,27 +83,20 @@ export async function openListeners(
     clientHandlers.filter(({ method }) => TUNNELED_METHODS.some(({ path }) => path === method.path))
   )
   const { authenticator } = backends.security
-  const work = createWorkService(ports, backends)
-  const records = createRecordsService(config, ports, backends)
   const clientHandlers: readonly Handler[] = [
     ...createClientHandlers(config, ports, backends, kafka),
-    ...schemaService(backends.coordinators.schemas.router, backends.membership.image),
-    ...backends.mirrors.forClients,
-    ...backends.remote.forClients,
-    ...records.forClients,
-    work.forClients
+    ...backends.features.flatMap(({ forClients = [] }) => forClients)
   ]
   const grpc = await ports.network.listen(
     config.listen,
     [
       ...authenticateClients(ports, authenticator, config['tls.mode'], measureRequests(ports, clientHandlers)),
       ...createInterBrokerHandlers(config, ports, backends),
-      ...forNodesOnly('broker', () => undefined, [
-        ...work.forBrokers,
-        ...records.forBrokers,
-        ...backends.mirrors.forBrokers,
-        ...backends.remote.forBrokers
-      ])
+      ...forNodesOnly(
+        'broker',
+        () => undefined,
+        backends.features.flatMap(({ forBrokers = [] }) => forBrokers)
+      )
     ],
     backends.memory,
     () => nodeIdentity('broker', config, backends.membership.image())
@@ -137,7 +115,7 @@ export async function openListeners(
       }
     )
     grpc.setServing(false)
-    return { grpc, kafka, records, advertised }
+    return { grpc, kafka, advertised }
   } catch (error) {
     await grpc.close(0)
     throw error
@@ -188,7 +166,7 @@ function createKafkaListener(
     brokerCalls: membership.brokerCalls,
     replicas,
     groups: coordinators.groups,
-    shares: coordinators.shares,
+    featureHandlers: backends.features.flatMap(({ kafkaHandlers = [] }) => kafkaHandlers),
     transactions: coordinators.transactions,
     addOrVerifyPartition: coordinators.addOrVerifyPartition,
     producerIds: coordinators.producerIds,
@@ -274,19 +252,6 @@ function createClientHandlers(
       brokerCalls,
       image
     }),
-    ...queueAdminService({
-      access,
-      brokerId,
-      clock,
-      timers,
-      random,
-      groups,
-      internalTopics,
-      brokerCalls,
-      image,
-      settingsOf: createShareSettings(config, image)
-    }),
-    ...queueExport({ access, clock, groups, image, timers, letters: backends.coordinators.shares.letters }),
     ...adminService(adminCalls),
     ...nodeService({
       access,
@@ -300,7 +265,7 @@ function createClientHandlers(
       findMissingAddOns,
       countStrays: () => backends.logs.strays.count(timers),
       kafka,
-      remote: backends.remote,
+      bucketStatus: soleField(backends.features, 'remoteStorage')?.status,
       holds: backends.holds,
       tables: backends.memory.tables,
       usage: backends.usage
@@ -321,40 +286,12 @@ function createClientHandlers(
   ]
 }
 
-function createWorkService(
-  ports: Ports,
-  { coordinators, membership, replicas, security }: RequestBackends
-): WorkService {
-  const { clock, onInternalError, random, timers } = ports
-  const { brokerCalls, brokerId, image, metadata, readiness } = membership
-  const { groups, internalTopics, shares } = coordinators
-  const service = workService({
-    clock,
-    timers,
-    random,
-    onInternalError,
-    brokerId,
-    brokerCalls,
-    image,
-    groups,
-    internalTopics,
-    shares,
-    access: security.access,
-    quotas: security.quotas,
-    calls: membership.adminCalls,
-    recompress: replicas.recompress,
-    isReady: () => readiness.current.ready
-  })
-  metadata.subscribe(() => Promise.resolve(service.metadataChanged()))
-  return service
-}
-
 function createInterBrokerHandlers(config: BrokerConfig, ports: Ports, backends: RequestBackends): readonly Handler[] {
   const { clock, onInternalError, timers } = ports
   const { replicas } = backends
   const { access } = backends.security
   const { brokerId, image, lifecycle, peers } = backends.membership
-  const { groups, queueHolds, queueMarks, shares, transactions } = backends.coordinators
+  const { transactions } = backends.coordinators
   const replication = replicaService({
     brokerId,
     timers,
@@ -376,32 +313,9 @@ function createInterBrokerHandlers(config: BrokerConfig, ports: Ports, backends:
       unary(methods.replica.readMissedMarkers, ({ partition, topicId }) =>
         serveMissedMarkers(backends.logs.retained, replicas.partition(topicId, partition))
       ),
-      unary(methods.replica.syncShareStates, async (request) =>
-        valueOf(await syncShareStates(groups, request, (id) => hasOpenLossOf({ image, replicas }, id)))
-      ),
-      unary(methods.replica.copyGroups, async (request) => {
-        const response = await copyGroups(groups, request)
-        if (request.groups.some(({ isQueue }) => isQueue)) queueMarks.checkSoon()
-        return response
-      }),
-      unary(methods.replica.listMirroredOffsets, (request) =>
-        listMirroredOffsets({ groups, image, replicas, timers: ports.timers }, request)
-      ),
-      unary(methods.replica.copyShareStates, (request) => copyShareStates(groups, request)),
-      unary(methods.replica.requestPermits, async (request) =>
-        valueOf(await groups.requestPermits(request.group, request))
-      ),
-      unary(methods.replica.listDelayingQueues, (request) =>
-        listQueues({ groups, image, replicas, settingsOf: createShareSettings(config, image), timers }, request)
-      ),
       unary(methods.replica.allowCompaction, (request) =>
         Promise.resolve(allowCompaction(replicas.partition(request.topicId, request.partition), request))
       ),
-      unary(methods.replica.announceJobs, (request) => {
-        queueHolds.onAnnounced(request)
-        return Promise.resolve({})
-      }),
-      ...shareLinks({ access, clock, image, onInternalError, replicas, shares, timers }),
       ...transactionLinks({ access, clock, image, replicas, timers, transactions })
     ])
   ]

@@ -1,82 +1,65 @@
 // Creates the components that copy from other clusters. They are idle until the metadata has a mirror.
 
 import { parseSuperUsers } from '../../../src/lib/access/access.ts'
-import type { Access } from '../../../src/lib/access/authorizer.ts'
-import type { MemoryBudget } from '../../../src/lib/base/memory/memory-budget.ts'
 import { NODE } from '../../../src/lib/base/principal.ts'
 import { ErrorBoundary } from '../../../src/lib/error-boundary.ts'
 import { openKafkaSource } from '../../../src/lib/kafka-client/source-client.ts'
-import { unary, type Handler, type Ports } from '../../../src/lib/ports.ts'
+import { unary } from '../../../src/lib/ports.ts'
 import { methods } from '../../../src/lib/rpc/protos.ts'
 import { mirrorCalls } from './mirror-calls.ts'
 import { mirrorService } from './mirror-service.ts'
+import type { Queues } from '../queue/exports.ts'
+import type { Schemas } from '../schema/exports.ts'
+import { copyGroups, copyShareStates } from './groups/group-copy-service.ts'
+import { listMirroredOffsets } from './groups/mirrored-offset-list.ts'
 import { MirrorFetchers } from './fetch/mirror-fetchers.ts'
 import type { MirrorDependencies } from './manager/managed-mirror.ts'
 import { MirrorManagers } from './manager/mirror-managers.ts'
 import { REGISTRY_TIMEOUT_MS } from './schemas/source-registry.ts'
-import type { ReplicaManager } from '../../replica/replica-manager.ts'
-import type { Coordinators } from '../../wiring/coordinators.ts'
-import type { ClusterMembership } from '../../wiring/membership.ts'
-
-export interface Mirrors {
-  readonly forClients: readonly Handler[]
-  readonly forBrokers: readonly Handler[]
-  close(): void
-}
-
-interface MirrorBackends {
-  readonly access: Access
-  readonly coordinators: Coordinators
-  readonly memory: MemoryBudget
-  readonly replicas: ReplicaManager
-}
+import type { BrokerCore, Feature } from '../../core.ts'
 
 export function createMirrors(
-  ports: Ports,
-  { adminCalls, brokerCalls, brokerEpoch, brokerId, image, link, live, metadata }: ClusterMembership,
-  { access, coordinators: { internalTopics, schemas, shares }, memory, replicas }: MirrorBackends
-): Mirrors {
-  const { clock, logger, metrics, onInternalError, random, timers } = ports
-  const calls = mirrorCalls({ link, brokerId, brokerEpoch, random, clock, timers, image })
+  core: BrokerCore,
+  { queues, schemas }: { readonly queues: Queues; readonly schemas: Schemas }
+): Feature {
+  const { config, groups } = core
+  const calls = mirrorCalls(core)
   const closing = new AbortController()
   const asNode = { principal: NODE, forwarded: undefined, signal: closing.signal, timeoutMs: REGISTRY_TIMEOUT_MS }
   const deps: MirrorDependencies = {
-    clock,
-    timers,
-    random,
-    logger,
-    onInternalError,
-    brokerId,
-    brokerCalls,
-    adminCalls,
+    ...core,
     calls,
-    internalTopics,
-    letters: shares.letters,
-    image,
+    letters: queues.shares.letters,
     accessSettings: {
-      superUsers: parseSuperUsers(live.values['super.users']),
-      allowsIfNoAclFound: live.values['allow.everyone.if.no.acl.found'],
-      mappingRules: live.values['ssl.principal.mapping.rules'],
-      acceptsCertificates: live.values['tls.mode'] !== 'off'
+      superUsers: parseSuperUsers(config['super.users']),
+      allowsIfNoAclFound: config['allow.everyone.if.no.acl.found'],
+      mappingRules: config['ssl.principal.mapping.rules'],
+      acceptsCertificates: config['tls.mode'] !== 'off'
     },
-    protectsSecrets: live.values['tls.mode'] === 'required',
-    openSource: (config) => openKafkaSource(ports, config),
+    protectsSecrets: config['tls.mode'] === 'required',
+    openSource: (source) => openKafkaSource(core, source),
     callRegistry: (method, request) => schemas.router.call(method, request, asNode)
   }
-  const fetchers = new MirrorFetchers({ brokerId, ports, replicas, memory, calls, openSource: deps.openSource })
+  const fetchers = new MirrorFetchers({ ...core, ports: core, calls, openSource: deps.openSource })
   const managers = new MirrorManagers(deps)
-  const boundary = new ErrorBoundary(ports, { task: 'mirrors' })
-  metadata.subscribe((_delta, _previous, next) => {
-    boundary.run(() => fetchers.apply(next))
-    boundary.run(() => managers.refresh())
-    return Promise.resolve()
-  })
-  metrics.onScrape((samples) => managers.sample(samples))
+  const boundary = new ErrorBoundary(core, { task: 'mirrors' })
+  core.metrics.onScrape((samples) => managers.sample(samples))
   return {
-    forClients: mirrorService({ ...deps, access, managers }),
+    forClients: mirrorService({ ...deps, access: core.access, managers }),
     forBrokers: [
-      unary(methods.replica.inspectCopies, async ({ mirror }) => ({ partitions: await fetchers.inspect(mirror) }))
+      unary(methods.replica.inspectCopies, async ({ mirror }) => ({ partitions: await fetchers.inspect(mirror) })),
+      unary(methods.replica.copyGroups, async (request) => {
+        const response = await copyGroups(groups, request)
+        if (request.groups.some(({ isQueue }) => isQueue)) queues.marks.checkSoon()
+        return response
+      }),
+      unary(methods.replica.copyShareStates, (request) => copyShareStates(groups, request)),
+      unary(methods.replica.listMirroredOffsets, (request) => listMirroredOffsets(core, request))
     ],
+    metadataChanged: (_change, _previous, next) => {
+      boundary.run(() => fetchers.apply(next))
+      boundary.run(() => managers.refresh())
+    },
     close: () => {
       managers.close()
       closing.abort()

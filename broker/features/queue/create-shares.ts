@@ -1,93 +1,44 @@
 // Creates the manager of a broker's share partitions, and connects it to the group coordinators.
 
-import type { Access } from '../../../src/lib/access/authorizer.ts'
 import { DAY_MS, MIB } from '../../../src/lib/config/key.ts'
-import type { TableBudget } from '../../../src/lib/base/memory/table-budget.ts'
 import type { BrokerConfig } from '../../../src/lib/config/keys.ts'
 import { internalPolicy } from '../../../src/lib/metadata/coordinator-topic.ts'
-import type { Ports } from '../../../src/lib/ports.ts'
-import { methods } from '../../../src/lib/rpc/protos.ts'
-import type { InternalTopics } from '../../cluster/internal-topic-creator.ts'
 import type { MissingTopic } from '../../cluster/topic-creation.ts'
-import type { GroupCoordinator } from '../../group/group-coordinator.ts'
 import { syncShareStates } from './share-state-sync.ts'
-import { JobTopicMarker, type PendingMarks } from './hold/job-topic-marker.ts'
-import type { ReplicaManager } from '../../replica/replica-manager.ts'
+import type { JobTopicMarker } from './hold/job-topic-marker.ts'
 import { createJobLossRecorder } from './job-loss-recorder.ts'
-import { announceJobs } from './hold/queue-marks.ts'
 import { createPermitClient } from './permit-client.ts'
 import { LetterTopics } from './dead/letter-topics.ts'
 import { ShareManager } from './share-manager.ts'
 import { createStateClient } from './state-client.ts'
 import { hasOpenLossOf } from './state-losses.ts'
-import type { ClusterMembership } from '../../wiring/membership.ts'
-import { createShareSettings } from '../../wiring/share-settings.ts'
+import type { BrokerCore } from '../../core.ts'
 
-const MARK_TIMEOUT_MS = 2_000
-
-export function createShares(
-  config: BrokerConfig,
-  { clock, logger, metrics, onInternalError, random, timers }: Ports,
-  { brokerCalls, brokerEpoch, brokerId, image, link, metadata }: ClusterMembership,
-  {
-    access,
-    groups,
-    internalTopics,
-    pendingMarks,
-    replicas,
-    tables
-  }: {
-    readonly access: Access
-    readonly groups: GroupCoordinator
-    readonly internalTopics: InternalTopics
-    readonly pendingMarks: PendingMarks
-    readonly replicas: ReplicaManager
-    readonly tables: TableBudget
-  }
-): ShareManager {
-  replicas.jobTopics = new JobTopicMarker({
-    image,
-    timers,
-    onInternalError,
-    pending: pendingMarks,
-    announce: (topicId) => announceJobs({ brokerCalls, image }, topicId),
-    send: (topicId) => {
-      const request = { brokerId, brokerEpoch: brokerEpoch(), topicId }
-      return link.call(methods.brokerLink.markJobTopic, request, MARK_TIMEOUT_MS, { isIdempotent: true })
-    }
-  })
+export function createShares(core: BrokerCore, jobTopics: JobTopicMarker): ShareManager {
+  const { config, groups, memory } = core
+  const { recompress } = core.replicas
   const shares = new ShareManager({
-    clock,
-    timers,
-    random,
-    logger,
-    metrics,
-    onInternalError,
-    access,
-    replicas,
-    image,
-    tables,
-    recompress: replicas.recompress,
-    recordJobLoss: createJobLossRecorder({ brokerEpoch, brokerId, link }),
+    ...core,
+    jobTopics,
+    recompress,
+    tables: memory.tables,
+    recordJobLoss: createJobLossRecorder(core),
     parkedMemory: { usedBytes: 0, maxBytes: () => config['group.share.waiting.max.bytes'] },
     letters: new LetterTopics({
-      access,
-      brokerCalls,
-      image,
-      recompress: replicas.recompress,
+      ...core,
+      recompress,
       requestBytesMax: config['max.request.bytes'],
-      createInternalTopic: (name) => internalTopics.ensure(name)
+      createInternalTopic: (name) => core.internalTopics.ensure(name)
     }),
-    settingsOf: createShareSettings(config, image),
-    requestPermits: createPermitClient({ brokerId, brokerCalls, groups, image }),
+    settingsOf: core.shareSettingsOf,
+    requestPermits: createPermitClient(core),
     sendUpdate: createStateClient({
-      brokerId,
-      brokerCalls,
-      image,
-      syncLocally: (request) => syncShareStates(groups, request, (id) => hasOpenLossOf({ image, replicas }, id))
+      ...core,
+      syncLocally: (request) => syncShareStates(groups, request, (id) => hasOpenLossOf(core, id))
     })
   })
-  metadata.subscribe(() => Promise.resolve(shares.metadataChanged()))
+  memory.caches.addBorrowing('queueBatchCache', shares.batchCache)
+  memory.caches.addBorrowing('deadLetterCache', shares.letters.cache)
   return shares
 }
 

@@ -1,16 +1,12 @@
 // Exports the counts of the queues that this broker coordinates, and warns before retention deletes unfinished records.
 
-import type { Access } from '../../../src/lib/access/authorizer.ts'
 import { groupByKey } from '../../../src/lib/base/maps.ts'
 import { NODE } from '../../../src/lib/base/principal.ts'
-import type { BrokerConfig } from '../../../src/lib/config/keys.ts'
-import type { Logger, Metrics, Ports } from '../../../src/lib/ports.ts'
+import type { Logger, Metrics } from '../../../src/lib/ports.ts'
 import { faultOf } from '../../../src/lib/rpc/status-codec.ts'
 import { totalOf } from './admin/queue-counts.ts'
 import { inspectQueues, type InspectedQueue, type QueueDescriptionDependencies } from './admin/queue-description.ts'
-import { readQueues, type ShareGroupReader } from './admin/stored-queue.ts'
-import type { ClusterMembership } from '../../wiring/membership.ts'
-import { createShareSettings } from '../../wiring/share-settings.ts'
+import { readQueues } from './admin/stored-queue.ts'
 
 const TIMEOUT_MS = 10_000
 /** The maximum number of queues in one measurement, which limits the number of time series. Those with members come first. */
@@ -23,17 +19,6 @@ export interface QueueMetricsDependencies extends QueueDescriptionDependencies {
 }
 
 type Sample = readonly [name: string, value: number, labels: Readonly<Record<string, string>>]
-
-export function createQueueMetrics(
-  config: BrokerConfig,
-  { clock, logger, metrics, timers }: Ports,
-  { brokerCalls, brokerId, image }: ClusterMembership,
-  access: Access,
-  groups: ShareGroupReader
-): QueueMetrics {
-  const settingsOf = createShareSettings(config, image)
-  return new QueueMetrics({ access, brokerCalls, brokerId, clock, groups, logger, metrics, settingsOf, timers })
-}
 
 export class QueueMetrics {
   readonly #deps: QueueMetricsDependencies

@@ -193,7 +193,6 @@ export class ShareManager implements Shares, JobViews {
   }
 
   metadataChanged(): void {
-    this.#deps.replicas.jobTopics?.markOverdue()
     const { groups } = this.#deps.image().configs
     if (groups === this.#groupConfigs) return
     this.#groupConfigs = groups
@@ -264,7 +263,6 @@ export class ShareManager implements Shares, JobViews {
 
   close(): void {
     this.#isClosed = true
-    this.#deps.replicas.jobTopics?.close()
     if (this.#sweep !== undefined) this.#boundary.cancel(this.#sweep)
     for (const share of this.#partitions.values()) {
       share.close(SHUTTING_DOWN)

@@ -43,6 +43,7 @@ import type { SendUpdate } from './state-client.ts'
 import { stateLossesOf } from './state-losses.ts'
 import { StateWriter } from './state-writer.ts'
 import { UnreadableJobs } from './unreadable-jobs.ts'
+import type { JobTopicMarker } from './hold/job-topic-marker.ts'
 
 export interface SharePartitionDependencies
   extends ReadDependencies,
@@ -50,6 +51,7 @@ export interface SharePartitionDependencies
     DecodeDependencies,
     ScheduleDependencies,
     Pick<Ports, 'timers' | 'random' | 'logger' | 'metrics'> {
+  readonly jobTopics: JobTopicMarker
   readonly sendUpdate: SendUpdate
   readonly recordJobLoss: RecordJobLoss
   readonly batchCache: BatchCache
@@ -290,7 +292,7 @@ export class SharePartition {
       partition: this.#partition,
       reset: autoOffsetReset,
       stateLosses: stateLossesOf(this.#deps.image(), this.#groupId),
-      mayHaveHeld: isHoldEnabled && this.#deps.replicas.jobTopics?.hasJobs(this.id.topicId) === true,
+      mayHaveHeld: isHoldEnabled && this.#deps.jobTopics.hasJobs(this.id.topicId),
       pages: this.#writer.pages,
       paged: { parked: this.#schedule.parkedCount, dead: this.#dead.jobs.indexed },
       clock: this.#deps.clock,
@@ -305,7 +307,7 @@ export class SharePartition {
     this.#states.isWorkerQueue ||= protocol === 'grpc'
     for (const holder of this.#holders) this.attach(holder)
     // A queue without a hold needs the mark too, so that its losses are recorded.
-    if (this.#states.isWorkerQueue) this.#deps.replicas.jobTopics?.markEventually(this.id.topicId)
+    if (this.#states.isWorkerQueue) this.#deps.jobTopics.markEventually(this.id.topicId)
     this.#schedule.start(states.value, hadDelays)
     this.#dead.start(states.value)
     this.#locks.restore()
@@ -546,7 +548,7 @@ export class SharePartition {
   #updateHold(): void {
     const offset = this.#settings.isHoldEnabled ? this.#schedule.firstInLog : Infinity
     if (!this.#deps.loadedHolds.set(this.#partition, this.#groupId, offset)) return
-    this.#deps.replicas.jobTopics?.markEventually(this.id.topicId)
+    this.#deps.jobTopics.markEventually(this.id.topicId)
     // The hold is too late for this swap, so a job that started now could lose its record.
     const swap = this.#partition.log.cleanup.swapInProgress
     if (swap !== undefined) this.#boundary.spawn(this.#acquisitions.run(() => swap))

@@ -1,37 +1,29 @@
-// Creates the schema registry's coordinator runtime, its router, and the definition of its internal topic.
+// Creates the schema registry: its internal topic, the coordinator of that topic, and its gRPC service.
 
 import { assert } from '../../../src/lib/base/assert.ts'
+import { NODE } from '../../../src/lib/base/principal.ts'
 import type { BrokerConfig } from '../../../src/lib/config/keys.ts'
 import { MIB } from '../../../src/lib/config/key.ts'
 import { coordinatorTopic, internalPolicy } from '../../../src/lib/metadata/coordinator-topic.ts'
 import { SCHEMAS_TOPIC } from '../../../src/lib/metadata/topic-name.ts'
-import type { Ports } from '../../../src/lib/ports.ts'
+import { MetadataBarrier } from '../../cluster/metadata-barrier.ts'
 import type { MissingTopic } from '../../cluster/topic-creation.ts'
 import { CoordinatorRuntime } from '../../coordinator/runtime.ts'
-import type { ReplicaManager } from '../../replica/replica-manager.ts'
-import { RegistryRouter, type RegistryRouterDependencies } from './registry-router.ts'
+import { RegistryRouter } from './registry-router.ts'
 import { RegistryShard } from './registry-shard.ts'
 import { registryCodec } from './schema-record-codec.ts'
 import type { RegistryRecord } from './schema-records.ts'
+import { schemaService } from './schema-service.ts'
 import { RegistryStandby } from './standby.ts'
-import type { ClusterMembership } from '../../wiring/membership.ts'
+import type { BrokerCore, Feature } from '../../core.ts'
 
-export interface SchemaRegistryParts {
-  readonly runtime: CoordinatorRuntime<RegistryRecord, RegistryShard>
+export interface Schemas extends Feature {
   readonly router: RegistryRouter
-  /** Stops the standby and the parser process. */
-  close(): void
 }
 
-export function createSchemaRegistry(
-  config: BrokerConfig,
-  ports: Ports,
-  { brokerCalls, brokerId, image, metadata }: ClusterMembership,
-  replicas: ReplicaManager,
-  parts: Pick<RegistryRouterDependencies, 'access' | 'catchUp' | 'createTopic'>
-): SchemaRegistryParts {
-  const { clock, logger, metrics, onInternalError, random, timers } = ports
-  const opened = ports.openSchemaParser?.(() => ({
+export function createSchemas(core: BrokerCore): Schemas {
+  const { brokerId, config, image, replicas } = core
+  const opened = core.openSchemaParser?.(() => ({
     timeoutMs: config['schema.registry.parse.timeout.ms'],
     heapMb: config['schema.registry.parse.heap.mb']
   }))
@@ -39,7 +31,7 @@ export function createSchemaRegistry(
     assert(opened !== undefined, 'the schema registry needs the port openSchemaParser')
     return opened
   }
-  const deps = { access: parts.access, clock, timers, logger, onInternalError, config, image, parser }
+  const deps = { ...core, parser }
   let isClosed = false
   const topic = () => (isClosed ? undefined : coordinatorTopic(image(), SCHEMAS_TOPIC))
   const standby = new RegistryStandby({
@@ -47,33 +39,24 @@ export function createSchemaRegistry(
     log: () => replicas.partition(topic()?.id ?? '', 0)?.log,
     warmParser: () => opened?.warm()
   })
-  const runtime: SchemaRegistryParts['runtime'] = new CoordinatorRuntime({
+  const runtime = new CoordinatorRuntime<RegistryRecord, RegistryShard>({
+    ...core,
     topic: SCHEMAS_TOPIC,
-    brokerId,
     codec: registryCodec,
     hasFewOverwrites: true,
-    clock,
-    timers,
-    random,
-    logger,
-    metrics,
-    image,
-    onInternalError,
     get writeTimeoutMs() {
       return config['offsets.commit.timeout.ms']
     },
     newShard: (context) => new RegistryShard(context, deps, standby)
   })
-  const router = new RegistryRouter({ ...deps, ...parts, brokerId, random, brokerCalls, runtime })
-  metadata.subscribe(() => {
-    router.metadataChanged()
-    const partition = topic()?.partitions[0]
-    if (partition?.replicas.includes(brokerId) === true)
-      standby.setRole(partition.leader === brokerId ? 'leader' : 'follower')
-    else standby.setRole('none')
-    return Promise.resolve()
+  const barrier = new MetadataBarrier({ ...core, calls: core.adminCalls })
+  const router = new RegistryRouter({
+    ...deps,
+    runtime,
+    catchUp: () => barrier.catchUp(NODE),
+    createTopic: () => core.internalTopics.ensure(SCHEMAS_TOPIC)
   })
-  metrics.onScrape((samples) => {
+  core.metrics.onScrape((samples) => {
     samples.add(
       'weir_schema_subjects',
       runtime.sum(({ state }) => state.subjectCount)
@@ -87,15 +70,25 @@ export function createSchemaRegistry(
       runtime.sum(({ state }) => state.bytes)
     )
   })
-  const close = () => {
-    isClosed = true
-    standby.setRole('none')
-    opened?.close()
+  return {
+    router,
+    forClients: schemaService(router, image),
+    internalTopics: [{ topic: schemasTopic(config), runtime }],
+    metadataChanged: () => {
+      router.metadataChanged()
+      const partition = topic()?.partitions[0]
+      if (partition?.replicas.includes(brokerId) !== true) standby.setRole('none')
+      else standby.setRole(partition.leader === brokerId ? 'leader' : 'follower')
+    },
+    close: () => {
+      isClosed = true
+      standby.setRole('none')
+      opened?.close()
+    }
   }
-  return { runtime, router, close }
 }
 
-export function schemasTopic(config: BrokerConfig): MissingTopic {
+function schemasTopic(config: BrokerConfig): MissingTopic {
   return {
     name: SCHEMAS_TOPIC,
     partitions: 1,

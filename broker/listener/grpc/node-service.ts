@@ -31,7 +31,7 @@ export interface NodeServiceDependencies {
   readonly tables: TableBudget
   readonly usage: UsageMeter
   readonly kafka: { readonly reachedLimit: string | undefined }
-  readonly remote: { status(): BucketStatus | undefined }
+  readonly bucketStatus: (() => BucketStatus | undefined) | undefined
   readonly countStrays: () => Promise<number>
   readonly findMissingAddOns: () => readonly MissingAddOn[]
   readonly coordinators: readonly CoordinatorShardCounter[]
@@ -87,7 +87,7 @@ function describeNode(deps: NodeServiceDependencies): DescribeNodeResponse {
     metadataStalled: metadata.publishingMs >= STALL_MS,
     unavailableCoordinators,
     reachedConnectionLimit: deps.kafka.reachedLimit,
-    bucket: deps.remote.status(),
+    bucket: deps.bucketStatus?.(),
     usage: deps.usage.read(deps.replicas.partitions())
   }
 }

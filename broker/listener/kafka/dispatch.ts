@@ -1,5 +1,6 @@
 // Decodes a Kafka request, runs the handler for its API and encodes the response. This module performs no socket I/O.
 
+import { assert } from '../../../src/lib/base/assert.ts'
 import { runSliced } from '../../../src/lib/base/async.ts'
 import type { ResponsePart } from '../../../src/lib/base/file-range.ts'
 import { ByteReader } from '../../../src/lib/base/bytes.ts'
@@ -161,6 +162,7 @@ export class Dispatch {
   constructor(handlers: readonly ApiHandler[], deps: DispatchDependencies) {
     this.#deps = deps
     this.#handlers = new Map([...handlers, versionsHandler(handlers, deps)].map((one) => [one.api.key, one]))
+    assert(this.#handlers.size === handlers.length + 1, 'an API has more than one handler')
   }
 
   /** Returns true for Produce requests, which may be pipelined. `frame` must contain a complete header. */

@@ -17,7 +17,6 @@ import type { ProducerIdManager } from '../../cluster/producer-id-manager.ts'
 import type { GroupCoordinator } from '../../group/group-coordinator.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import type { AddOrVerifyPartition } from '../../replica/produce/transaction-admission.ts'
-import type { Shares } from '../../features/queue/share-types.ts'
 import type { TransactionCoordinator } from '../../transaction/transaction-coordinator.ts'
 import { aclHandlers } from './acl-apis.ts'
 import { AutoCreation } from './auto-creation.ts'
@@ -27,7 +26,7 @@ import { alterConfigHandlers } from './alter-config-apis.ts'
 import { BrokerLoggers } from './broker-loggers.ts'
 import { describeConfigHandlers } from './describe-config-apis.ts'
 import { credentialHandlers } from './credential-apis.ts'
-import { Dispatch } from './dispatch.ts'
+import { Dispatch, type ApiHandler } from './dispatch.ts'
 import { clusterFeatures, updateFeaturesHandler } from './feature-apis.ts'
 import { FetchSessions } from './fetch-sessions.ts'
 import { fetchHandler } from './fetch-api.ts'
@@ -42,7 +41,6 @@ import { quotaHandlers } from './quota-apis.ts'
 import { requestLimits } from './request-limits.ts'
 import { KafkaListener } from './connections.ts'
 import { checkAuthentication, saslHandlers } from './sasl-apis.ts'
-import { shareFetchHandlers } from '../../features/queue/kafka/share-fetch-apis.ts'
 import { shareGroupHandlers } from './share-group-apis.ts'
 import { shareOffsetHandlers } from './share-offset-apis.ts'
 import { splitCalls } from '../../cluster/split-calls.ts'
@@ -66,7 +64,7 @@ export interface HandlerDependencies {
   readonly replicas: ReplicaManager
   readonly producerIds: ProducerIdManager
   readonly groups: GroupCoordinator
-  readonly shares: Shares
+  readonly featureHandlers: readonly ApiHandler[]
   readonly transactions: TransactionCoordinator
   readonly addOrVerifyPartition: AddOrVerifyPartition
   readonly internalTopics: InternalTopics
@@ -138,7 +136,6 @@ export function kafkaListener(deps: HandlerDependencies): KafkaListener {
             return config['fetch.max.wait.ms']
           }
         }),
-        ...shareFetchHandlers({ ...data, shares: deps.shares, tables: deps.memory.tables, config }),
         listOffsetsHandler(data),
         initProducerIdHandler(producerIds, transactions),
         ...transactionHandlers({ ...data, groups, internalTopics, transactions }),
@@ -159,7 +156,8 @@ export function kafkaListener(deps: HandlerDependencies): KafkaListener {
         ...reassignmentHandlers(admin, barrier),
         updateFeaturesHandler(admin),
         quorumHandler({ ...admin, clock }),
-        tunnelHandler(deps.clientHandlers)
+        tunnelHandler(deps.clientHandlers),
+        ...deps.featureHandlers
       ],
       {
         onInternalError,

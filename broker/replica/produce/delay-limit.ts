@@ -14,7 +14,6 @@ import {
 } from '../../../src/lib/config/resolver.ts'
 import { isInternalTopic } from '../../../src/lib/metadata/coordinator-topic.ts'
 import { NO_CONFIGS, type MetadataImage, type TopicImage } from '../../../src/lib/metadata/image.ts'
-import type { ShareGroupSettings } from '../../group/share/share-settings.ts'
 import type { Partition } from '../partition.ts'
 
 /** Returns undefined if the cluster cannot delay jobs. */
@@ -43,7 +42,7 @@ export function topicMaxDelayMs(
 export function delayLimitsOf(
   image: MetadataImage,
   { config, log }: Partition,
-  settings: ShareGroupSettings
+  settings: { readonly isHoldEnabled: boolean }
 ): DelayLimits {
   const { isCompacted, retentionMs } = log.retention
   return { isCompacted, retentionMs, isHeld: settings.isHoldEnabled && isHeld(image, config['queue.hold.enable']) }

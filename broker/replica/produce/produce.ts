@@ -31,6 +31,7 @@ import type { Partition } from '../partition.ts'
 import { checkLostOutcome, mayHaveLostOutcome } from './marker-append.ts'
 import type { Waiter } from '../purgatory.ts'
 import { heldWritesFault } from './held-writes.ts'
+import type { Resume } from './produce-stage.ts'
 import type { ConversionFault } from './record-conversion.ts'
 import type { AddOrVerifyPartition, TransactionName } from './transaction-admission.ts'
 import { allowanceOnArrival, canWaitForThread } from './validation-queue.ts'
@@ -169,7 +170,7 @@ interface Append {
 type StageResult = 'next' | Fault | 'suspended' | 'reported'
 
 /** Each stage passes on a producer's batches for a partition in the order in which it received them. */
-const STAGES = [validate, rejectIfMirrored, markJobTopic, verifyTransaction, recompress, awaitDisk, appendToLeader]
+const STAGES = [validate, rejectIfMirrored, runFeatureStage, verifyTransaction, recompress, awaitDisk, appendToLeader]
 
 function advance(append: Append): void {
   let result: StageResult = 'next'
@@ -181,7 +182,7 @@ function advance(append: Append): void {
  * Returns the function that ends a wait. It rechecks what may have changed in the meantime, and then runs the remaining
  * stages synchronously, so that no other batch or transaction marker can come in between.
  */
-function suspend(append: Append): (error: Fault | undefined) => void {
+function suspend(append: Append): Resume {
   const { batch, index, partition, pending } = append
   const guard = isTransactional(batch) ? partition.admission.guard(producerOf(batch)) : undefined
   return pending.boundary.guard((error) => {
@@ -252,20 +253,8 @@ function rejectIfMirrored({ deps, partition }: Append): StageResult {
   return checkWritable(deps, partition) ?? 'next'
 }
 
-/** Holds back the first delayed jobs of a topic, and the batches after them, until the topic is marked. */
-function markJobTopic(append: Append): StageResult {
-  const { deps, limits, partition, request } = append
-  const { jobTopics } = deps.replicas
-  if (jobTopics === undefined) return 'next'
-  // A dead letter keeps the header of its job.
-  const isJob = limits!.foundDueTime === true && request.origin !== 'broker'
-  const needsMark = isJob && jobTopics.needsMark(partition.topicId)
-  if (isJob && (!needsMark || request.acks === 0)) jobTopics.markEventually(partition.topicId)
-  if (!needsMark && !jobTopics.hasWaiters(partition.topicId)) return 'next'
-  const resume = suspend(append)
-  // With acks=0, the producer would not retry, so rejecting the job would lose it.
-  jobTopics.mark(partition.topicId, (error) => resume(needsMark && request.acks !== 0 ? error : undefined))
-  return 'suspended'
+function runFeatureStage(append: Append): StageResult {
+  return append.deps.replicas.produceStage?.(append, suspend) ?? 'next'
 }
 
 /** Holds back a transactional batch until the partition is known to be part of the transaction. */

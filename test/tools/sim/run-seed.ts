@@ -4,9 +4,11 @@ import { resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 
 import type { runRaftSeed } from '../raft-sim/raft-world.ts'
-import type { SimReport, simulate } from './simulate.ts'
+import type { SimReport, simulate, SimulateOptions } from './simulate.ts'
 import type { FeatureUse } from './swarm/features.ts'
-import type { simulateSwarm } from './swarm/simulate-swarm.ts'
+
+/** Importing this type from the swarm would keep the plain simulator from compiling without the broker's features. */
+type SimulateSwarm = (seed: number, options: SimulateOptions & { readonly features?: string }) => Promise<SimReport>
 
 export interface SeedTask {
   readonly simulator: 'cluster' | 'swarm' | 'raft'
@@ -60,8 +62,7 @@ async function load<T>({ tree }: SeedTask, file: string): Promise<T> {
 async function runCluster(task: SeedTask): Promise<SeedOutcome> {
   const run =
     task.simulator === 'swarm'
-      ? (await load<{ readonly simulateSwarm: typeof simulateSwarm }>(task, 'sim/swarm/simulate-swarm.js'))
-          .simulateSwarm
+      ? (await load<{ readonly simulateSwarm: SimulateSwarm }>(task, 'sim/swarm/simulate-swarm.js')).simulateSwarm
       : (await load<{ readonly simulate: typeof simulate }>(task, 'sim/simulate.js')).simulate
   const report = await run(task.seed, {
     ...(task.length === undefined ? {} : { totalMs: task.length }),

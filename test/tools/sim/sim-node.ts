@@ -1,11 +1,11 @@
 // One machine in a simulated cluster. It runs a broker or a controller, and can be killed, powered off and restarted.
 
 import type { MetadataLoader } from '../../../broker/cluster/metadata-loader.ts'
+import type { Feature } from '../../../broker/core.ts'
 import type { GroupCoordinator } from '../../../broker/group/group-coordinator.ts'
 import type { LogManager } from '../../../broker/log/log-manager.ts'
 import type { ReplicaManager } from '../../../broker/replica/replica-manager.ts'
 import { startBroker, type RunningBroker } from '../../../broker/server.ts'
-import type { Shares } from '../../../broker/features/queue/share-types.ts'
 import type { ActiveController } from '../../../controller/active-controller.ts'
 import type { BrokerSessions } from '../../../controller/failover/broker-sessions.ts'
 import type { RaftDriver } from '../../../controller/quorum/raft-driver.ts'
@@ -46,7 +46,7 @@ export interface BrokerInternals {
   readonly replicas: ReplicaManager
   readonly metadata: MetadataLoader
   readonly groups: GroupCoordinator
-  readonly shares: Shares
+  readonly features: readonly Feature[]
   readonly memory: MemoryBudget
 }
 export interface ControllerInternals {

@@ -1,6 +1,5 @@
 // The schema parser of a simulated broker. The formats are imported statically, because `import()` takes real time.
 
-import { loadRegistryClient } from '../../../broker/features/mirror/schemas/source-registry.ts'
 import { avroFormat } from '../../../src/lib/schema/avro/avro-format.ts'
 import type { SchemaFormat } from '../../../src/lib/schema/format.ts'
 import { jsonFormat } from '../../../src/lib/schema/json/json-format.ts'
@@ -9,9 +8,6 @@ import type { SchemaParser } from '../../../src/lib/schema/parser/port.ts'
 import { protobufFormat } from '../../../src/lib/schema/protobuf/protobuf-format.ts'
 import type { SchemaType } from '../../../src/lib/schema/types.ts'
 import type { Timers } from '../../../src/lib/ports.ts'
-
-// A mirror loads its registry client on first use, which would take real time too.
-await loadRegistryClient()
 
 const FORMATS: Record<SchemaType, SchemaFormat> = { AVRO: avroFormat, JSON: jsonFormat, PROTOBUF: protobufFormat }
 /** Other requests and faults can occur while a schema is being parsed, as with a real process. */

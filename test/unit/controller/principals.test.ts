@@ -220,7 +220,7 @@ describe('the principal of an admin request', () => {
       replicas: undefined as never,
       producerIds: undefined as never,
       groups: undefined as never,
-      shares: undefined as never,
+      featureHandlers: [],
       brokerCalls: undefined as never,
       internalTopics: undefined as never,
       transactions: undefined as never,

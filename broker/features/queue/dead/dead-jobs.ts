@@ -13,7 +13,7 @@ import type { ErrorBoundary } from '../../../../src/lib/error-boundary.ts'
 import type { NodeClock, LogFields, Metrics } from '../../../../src/lib/ports.ts'
 import { PageKind } from '../../../group/share/delivery-state.ts'
 import { redrivenCounts } from '../../../group/share/held-letters.ts'
-import type { ReplicaManager } from '../../../replica/replica-manager.ts'
+import type { JobTopicMarker } from '../hold/job-topic-marker.ts'
 import { kill } from '../record-runs.ts'
 import type { RecordStates } from '../record-states.ts'
 import { isKey } from '../schedule/active-keys.ts'
@@ -40,7 +40,7 @@ export interface DeadJobsDependencies {
   readonly clock: NodeClock
   readonly letters: LetterTopics
   readonly metrics: Metrics
-  readonly replicas: Pick<ReplicaManager, 'jobTopics'>
+  readonly jobTopics: JobTopicMarker
 }
 
 export interface DeadJobsOwner extends DueTimeSource {
@@ -487,7 +487,7 @@ export class DeadJobs {
     if (states === undefined) return
     // With the mark, a topic keeps these letters even after the group has named another one.
     for (const letter of this.#owner.settings().isHoldEnabled ? this.redriven.lowestCopies : [])
-      if (!this.#deps.letters.isInternal(letter)) this.#deps.replicas.jobTopics?.markEventually(letter.topicId)
+      if (!this.#deps.letters.isInternal(letter)) this.#deps.jobTopics.markEventually(letter.topicId)
     states.deadLetters = this.#unindexed + this.indexed
     this.#reportMemory(this.#dead.bytes + this.#spilled.bytes + this.redriven.bytes + this.#blocking.bytes)
   }

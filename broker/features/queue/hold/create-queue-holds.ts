@@ -1,85 +1,95 @@
 // Creates the components that keep unfinished jobs in their logs.
 
 import { WeirError } from '../../../../src/lib/base/error-code.ts'
-import type { BrokerConfig } from '../../../../src/lib/config/keys.ts'
 import { topicByName } from '../../../../src/lib/metadata/image.ts'
 import { OFFSETS_TOPIC } from '../../../../src/lib/metadata/topic-name.ts'
-import { NetworkError, type Ports } from '../../../../src/lib/ports.ts'
+import { NetworkError, unary } from '../../../../src/lib/ports.ts'
 import { methods } from '../../../../src/lib/rpc/protos.ts'
-import type { GroupCoordinator } from '../../../group/group-coordinator.ts'
-import type { LogManager } from '../../../log/log-manager.ts'
-import type { ReplicaManager } from '../../../replica/replica-manager.ts'
-import { QueueHolds } from './queue-holds.ts'
-import { QueueMarks } from './queue-marks.ts'
-import { createJobLossRecorder } from '../job-loss-recorder.ts'
+import type { BrokerCore, Feature } from '../../../core.ts'
 import { recordStoredLosses } from '../admin/unrecorded-losses.ts'
+import { createJobLossRecorder } from '../job-loss-recorder.ts'
 import type { ShareManager } from '../share-manager.ts'
 import { HoldLimiter } from '../space/hold-limiter.ts'
-import type { ClusterMembership } from '../../../wiring/membership.ts'
-import { createShareSettings } from '../../../wiring/share-settings.ts'
+import { JobTopicMarker } from './job-topic-marker.ts'
+import { openPendingMarks } from './pending-marks.ts'
+import { QueueHolds } from './queue-holds.ts'
+import { listQueues } from './queue-listing.ts'
+import { announceJobs, QueueMarks } from './queue-marks.ts'
 
-const CONFIRM_TIMEOUT_MS = 2_000
+const CONTROLLER_TIMEOUT_MS = 2_000
 
-export function createQueueHolds(
-  config: BrokerConfig,
-  ports: Ports,
-  { brokerCalls, brokerEpoch, brokerId, image, lifecycle, link, metadata }: ClusterMembership,
-  parts: { readonly groups: GroupCoordinator; readonly replicas: ReplicaManager; readonly shares: ShareManager }
-): { readonly queueHolds: QueueHolds; readonly queueMarks: QueueMarks } {
-  const recordJobLoss = createJobLossRecorder({ brokerEpoch, brokerId, link })
-  const deps = { ...ports, ...parts, brokerCalls, image, recordJobLoss, settingsOf: createShareSettings(config, image) }
-  const queueMarks = new QueueMarks({
-    ...deps,
-    brokerId,
-    confirmMarks: (partitions) => {
-      const request = { brokerId, brokerEpoch: brokerEpoch(), partitions }
-      return link.call(methods.brokerLink.confirmJobMarks, request, CONFIRM_TIMEOUT_MS, { isIdempotent: true }).then(
-        () => true,
-        (error: unknown) => {
-          if (error instanceof WeirError || error instanceof NetworkError) return false
-          throw error
-        }
-      )
+export interface HoldParts
+  extends Required<Pick<Feature, 'forBrokers' | 'holds' | 'metadataChanged' | 'shareGroupHooks' | 'spaceMeasured'>> {
+  readonly marks: QueueMarks
+}
+
+/** Rejects with DiskError. */
+export async function openJobTopicMarker(core: BrokerCore): Promise<JobTopicMarker> {
+  const { brokerEpoch, brokerId, config, link } = core
+  return new JobTopicMarker({
+    ...core,
+    pending: await openPendingMarks(core, config['data.dir']),
+    announce: (topicId) => announceJobs(core, topicId),
+    send: (topicId) => {
+      const request = { brokerId, brokerEpoch: brokerEpoch(), topicId }
+      return link.call(methods.brokerLink.markJobTopic, request, CONTROLLER_TIMEOUT_MS, { isIdempotent: true })
     }
   })
-  parts.groups.beforeShareDiscard = (topics) => recordStoredLosses(deps, topics)
-  parts.groups.onShareReset = (topics) => queueMarks.onReset(topics)
-  metadata.subscribe((_delta, previous, next) => {
-    if (
-      previous.featureLevel !== next.featureLevel ||
-      previous.configs.groups !== next.configs.groups ||
-      topicByName(previous, OFFSETS_TOPIC) !== topicByName(next, OFFSETS_TOPIC)
-    )
-      queueMarks.checkSoon()
-    return Promise.resolve()
+}
+
+export function createQueueHolds(core: BrokerCore, jobTopics: JobTopicMarker, shares: ShareManager): HoldParts {
+  const deps = {
+    ...core,
+    jobTopics,
+    shares,
+    recordJobLoss: createJobLossRecorder(core),
+    settingsOf: core.shareSettingsOf
+  }
+  const marks = new QueueMarks({ ...deps, confirmMarks: (partitions) => confirmMarks(core, partitions) })
+  const holds = new QueueHolds({
+    ...deps,
+    isMetadataCurrent: () => core.lifecycle.isConnected,
+    abandonedAfterMs: () => core.config['offsets.retention.minutes'] * 60_000
+  })
+  const limiter = new HoldLimiter({
+    ...core,
+    lowBrokers: () => core.peers.lowBrokers(),
+    releaseAbandoned: (partition) => holds.releaseAbandoned(partition),
+    applyRetention: () => core.logs.applyRetentionEarly()
   })
   return {
-    queueMarks,
-    queueHolds: new QueueHolds({
-      ...deps,
-      isMetadataCurrent: () => lifecycle.isConnected,
-      abandonedAfterMs: () => config['offsets.retention.minutes'] * 60_000
-    })
+    marks,
+    holds,
+    forBrokers: [
+      unary(methods.replica.listDelayingQueues, (request) => listQueues(deps, request)),
+      unary(methods.replica.announceJobs, (request) => {
+        holds.onAnnounced(request)
+        return Promise.resolve({})
+      })
+    ],
+    shareGroupHooks: {
+      beforeDiscard: (topics) => recordStoredLosses(deps, topics),
+      afterReset: (topics) => marks.onReset(topics)
+    },
+    metadataChanged: (_change, previous, next) => {
+      if (
+        previous.featureLevel !== next.featureLevel ||
+        previous.configs.groups !== next.configs.groups ||
+        topicByName(previous, OFFSETS_TOPIC) !== topicByName(next, OFFSETS_TOPIC)
+      )
+        marks.checkSoon()
+    },
+    spaceMeasured: () => limiter.check()
   }
 }
 
-/** Applies the holds of queues to the logs, and limits them when a disk runs low. */
-export function attachQueueHolds(
-  ports: Ports,
-  { peers }: ClusterMembership,
-  {
-    logs,
-    queueHolds,
-    replicas
-  }: { readonly logs: LogManager; readonly queueHolds: QueueHolds; readonly replicas: ReplicaManager }
-): void {
-  const limiter = new HoldLimiter({
-    ...ports,
-    replicas,
-    lowBrokers: () => peers.lowBrokers(),
-    releaseAbandoned: (partition) => queueHolds.releaseAbandoned(partition),
-    applyRetention: () => logs.applyRetentionEarly()
-  })
-  logs.addHoldSource(queueHolds)
-  logs.onSpaceMeasured = () => limiter.check()
+function confirmMarks({ brokerEpoch, brokerId, link }: BrokerCore, partitions: readonly number[]): Promise<boolean> {
+  const request = { brokerId, brokerEpoch: brokerEpoch(), partitions }
+  return link.call(methods.brokerLink.confirmJobMarks, request, CONTROLLER_TIMEOUT_MS, { isIdempotent: true }).then(
+    () => true,
+    (error: unknown) => {
+      if (error instanceof WeirError || error instanceof NetworkError) return false
+      throw error
+    }
+  )
 }

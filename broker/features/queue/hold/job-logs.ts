@@ -8,10 +8,10 @@ import type { MetadataImage } from '../../../../src/lib/metadata/image.ts'
 import { firstLocalEpoch } from '../../../../src/lib/metadata/mirror.ts'
 import { OFFSETS_TOPIC } from '../../../../src/lib/metadata/topic-name.ts'
 import type { HostedLog } from '../../../log/hosted-log.ts'
-import type { ReplicaManager } from '../../../replica/replica-manager.ts'
+import type { JobTopicMarker } from './job-topic-marker.ts'
 
 export interface JobLogDependencies {
-  readonly replicas: Pick<ReplicaManager, 'jobTopics'>
+  readonly jobTopics: JobTopicMarker
   image(): MetadataImage
   /** False while a mark may have been committed without reaching this broker. */
   isMetadataCurrent(): boolean
@@ -52,7 +52,7 @@ export function markedEnd(deps: JobLogDependencies, { log, partition, topicId }:
   const image = deps.image()
   const topic = image.topics.get(topicId)
   if (topic === undefined || isInternalTopic(image, topic.name)) return 0
-  if (deps.replicas.jobTopics!.hasJobs(topicId)) return Infinity
+  if (deps.jobTopics.hasJobs(topicId)) return Infinity
   // Records from a mirror or a backup, or from before an upgrade or a recovery, may not have marked their topic. The
   // current leader has checked what was produced to it, even before the upgrade was finalized.
   const produced = Math.min(topic.firstCheckedEpochs?.[partition] ?? 0, topic.partitions[partition]?.leaderEpoch ?? 0)

@@ -7,6 +7,7 @@ import { ErrorBoundary, type BoundaryDependencies } from '../../../../src/lib/er
 import { isInternalTopic } from '../../../../src/lib/metadata/coordinator-topic.ts'
 import type { MetadataImage } from '../../../../src/lib/metadata/image.ts'
 import { NetworkError, type Timer } from '../../../../src/lib/ports.ts'
+import type { ProduceStage } from '../../../replica/produce/produce-stage.ts'
 
 /** The stored ids of the topics that could not be marked. */
 export interface PendingMarks {
@@ -118,7 +119,21 @@ export class JobTopicMarker {
     if (this.#retry !== undefined) this.#boundary.cancel(this.#retry)
   }
 
-  hasWaiters(topicId: string): boolean {
+  /** Holds back the first delayed jobs of a topic, and the batches after them, until the topic is marked. */
+  readonly produceStage: ProduceStage = (append, suspend) => {
+    const { limits, partition, request } = append
+    // A dead letter keeps the header of its job.
+    const isJob = limits!.foundDueTime === true && request.origin !== 'broker'
+    const needsMark = isJob && this.needsMark(partition.topicId)
+    if (isJob && (!needsMark || request.acks === 0)) this.markEventually(partition.topicId)
+    if (!needsMark && !this.#hasWaiters(partition.topicId)) return 'next'
+    const resume = suspend(append)
+    // With acks=0, the producer would not retry, so rejecting the job would lose it.
+    this.mark(partition.topicId, (error) => resume(needsMark && request.acks !== 0 ? error : undefined))
+    return 'suspended'
+  }
+
+  #hasWaiters(topicId: string): boolean {
     return this.#waiters.size > 0 && (this.#waiters.get(topicId)?.length ?? 0) > 0
   }
 

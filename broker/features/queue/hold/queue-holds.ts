@@ -38,7 +38,7 @@ export interface QueueHoldsDependencies
     BoundaryDependencies,
     JobLogDependencies,
     QueueTableDependencies {
-  readonly replicas: Pick<ReplicaManager, 'jobTopics' | 'partition' | 'recompress'>
+  readonly replicas: Pick<ReplicaManager, 'partition' | 'recompress'>
   readonly shares: Pick<ShareManager, 'letters' | 'loadedHolds' | 'openView'>
 }
 
@@ -106,7 +106,7 @@ export class QueueHolds implements HoldSource {
   }
 
   #isMarked({ topicId }: { readonly topicId: string }): boolean {
-    return this.#deps.replicas.jobTopics!.hasJobs(topicId)
+    return this.#deps.jobTopics.hasJobs(topicId)
   }
 
   #leaderHolds(hosted: HostedLog, replica: Partition, led: LedLog | undefined): readonly Hold[] {
@@ -161,10 +161,10 @@ export class QueueHolds implements HoldSource {
 
   /** Handles another broker's notice that the topic has jobs that this broker may not know of. */
   onAnnounced({ group, letter, topicId }: AnnounceJobsRequest): void {
-    const { replicas, shares } = this.#deps
+    const { jobTopics, replicas, shares } = this.#deps
     const topic = this.#deps.image().topics.get(topicId)
     if (topic === undefined) return
-    replicas.jobTopics!.markEventually(topicId)
+    jobTopics.markEventually(topicId)
     for (const index of topic.partitions.keys()) {
       const replica = replicas.partition(topicId, index)
       if (replica === undefined || (letter && letter.partition !== index)) continue
@@ -192,7 +192,7 @@ export class QueueHolds implements HoldSource {
   }
 
   #createSearch(hosted: HostedLog, scope: Pick<DelayedSearchDependencies, 'isActive' | 'isSelected'>): DelayedSearch {
-    const { clock, replicas } = this.#deps
+    const { clock, jobTopics, replicas } = this.#deps
     return new DelayedSearch(
       {
         ...scope,
@@ -200,7 +200,7 @@ export class QueueHolds implements HoldSource {
         boundary: this.#boundary,
         reads: this.#reads,
         recompress: replicas.recompress,
-        onFound: () => replicas.jobTopics!.markEventually(hosted.topicId)
+        onFound: () => jobTopics.markEventually(hosted.topicId)
       },
       hosted
     )

@@ -11,9 +11,11 @@ import type { StoredTopic } from '../../../group/share/stored-states.ts'
 import type { ReplicaManager } from '../../../replica/replica-manager.ts'
 import { describeQueues, type ListingDependencies } from './queue-listing.ts'
 import { CALLER, ignoreFault, type QueueTableDependencies } from './queue-table.ts'
+import type { JobTopicMarker } from './job-topic-marker.ts'
 
 export interface QueueMarksDependencies extends BoundaryDependencies, ListingDependencies, QueueTableDependencies {
-  readonly replicas: Pick<ReplicaManager, 'jobTopics' | 'partition'>
+  readonly replicas: Pick<ReplicaManager, 'partition'>
+  readonly jobTopics: JobTopicMarker
   readonly brokerId: number
   /** Sends `ConfirmJobMarks` with a timeout, and resolves with false if it fails. */
   confirmMarks(partitions: readonly number[]): Promise<boolean>
@@ -57,7 +59,7 @@ export class QueueMarks {
 
   async #check(): Promise<void> {
     this.#nextDelayMs = CHECK_MS
-    const jobTopics = this.#deps.replicas.jobTopics!
+    const { jobTopics } = this.#deps
     const { groups } = this.#deps
     const unconfirmed = this.#unconfirmedPartitions()
     const listed = groups.listShareTopics((topicId) => jobTopics.needsMark(topicId))

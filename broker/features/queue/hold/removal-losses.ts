@@ -62,7 +62,7 @@ export class RemovalLosses {
     this.#removal = removal
     this.#first = Math.max(removal.ranges[0]!.first, hosted.log.logStartOffset)
     this.#end = Math.min(removal.ranges.at(-1)!.last + 1, jobsEnd)
-    this.#isMarked = lacksMarks ? deps.replicas.jobTopics!.hasSeenJobs(hosted.topicId) : jobsEnd === Infinity
+    this.#isMarked = lacksMarks ? deps.jobTopics.hasSeenJobs(hosted.topicId) : jobsEnd === Infinity
     this.#mustKnow = this.#isMarked && supports(image, 'queueHolds')
     this.#isMirrored = isMirrored(image.topics.get(hosted.topicId))
     this.#respectsHolds = removal.by !== 'trim' && topicSetting(image, hosted.topicId, 'queue.hold.enable')
@@ -172,9 +172,9 @@ export class RemovalLosses {
 
   /** Without any sign of jobs in the cluster, a loss would be a false alarm after every large trim of old records. */
   #unchecked(fromOffset: number): readonly Loss[] {
-    const { logger, replicas } = this.#deps
+    const { jobTopics, logger } = this.#deps
     for (const topicId of this.#deps.image().topics.keys())
-      if (replicas.jobTopics!.hasSeenJobs(topicId)) return [{ group: '', fromOffset, cause: 'unchecked' }]
+      if (jobTopics.hasSeenJobs(topicId)) return [{ group: '', fromOffset, cause: 'unchecked' }]
     const { index: partition, topic } = this.#replica
     logger.info('removing records that were not searched for delayed jobs', { topic, partition, fromOffset })
     return []

@@ -86,7 +86,7 @@ export class HoldLimiter {
         const cause = { hold, name, bytes, broker: next.brokerId }
         logger.warn('low disk space, rejecting writes to a held partition', { ...fields, ...cause })
       }
-      partition.heldWrites = next
+      partition.holdWrites(next)
     }
     this.#rejecting = [...rejected.keys()]
   }

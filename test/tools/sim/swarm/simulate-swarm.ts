@@ -35,6 +35,10 @@ import { CODEC_NAMES, drawSwarmPlan } from './swarm-plan.ts'
 import { createSwarm, type Swarm } from './swarm.ts'
 import { publishRecords } from './records/publisher.ts'
 import { subscribeAlone, subscribeInGroup } from './records/subscribers.ts'
+import { loadRegistryClient } from '../../../../broker/features/mirror/schemas/source-registry.ts'
+
+// A mirror loads its registry client on first use, which would take real time.
+await loadRegistryClient()
 
 const RECOVERED_WITHIN_MS = 15_000
 const MOVED_WITHIN_MS = 15_000

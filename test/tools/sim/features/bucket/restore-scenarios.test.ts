@@ -8,6 +8,7 @@ import { topicByName } from '../../../../../src/lib/metadata/image.ts'
 import { BUCKET_URL } from './bucket-scenario.ts'
 import { contents, fill, localStart, restore, restoreScenario, TIERED } from './restore-scenario.ts'
 import { drain, numbered, produce, valuesOf } from '../../scenario-records.ts'
+import { queuesOf } from '../queue/queues-of.ts'
 
 const UNPAUSE = [{ scope: 'broker', name: '' }, { unset: ['log.cleanup.paused'] }] as const
 
@@ -110,7 +111,7 @@ describe('a restored cluster', function () {
   it('keeps a delayed job whose topic was not marked yet at the restore point', () =>
     restoreScenario({}, async ({ addCluster, cluster, destroy, weir, world }) => {
       await weir.admin.createTopic({ name: 'jobs', partitions: 1 })
-      for (const { broker } of cluster.brokers) broker!.replicas.jobTopics!.needsMark = () => false
+      for (const { broker } of cluster.brokers) queuesOf(broker!).jobTopics.needsMark = () => false
       await weir.producer().send({ topic: 'jobs', value: 'delayed', delayMs: 3_600_000 })
       await destroy()
       const next = await addCluster('r', { brokerConfig: { 'log.retention.check.interval.ms': '500' } })

@@ -7,6 +7,10 @@ import { KafkaClient } from '../../kafka-client.ts'
 import { ProcessLifetime } from '../../process-lifetime.ts'
 import type { SimNode } from '../../sim-node.ts'
 import { World } from '../../world.ts'
+import { loadRegistryClient } from '../../../../../broker/features/mirror/schemas/source-registry.ts'
+
+// A mirror loads its registry client on first use, which would take real time.
+await loadRegistryClient()
 
 const BROKER_CONFIG = {
   'replica.lag.time.max.ms': '2000',

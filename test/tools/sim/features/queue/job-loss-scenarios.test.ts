@@ -2,12 +2,12 @@
 
 import { expect } from 'chai'
 
-import type { ShareManager } from '../../../../../broker/features/queue/share-manager.ts'
 import { dueTimeHeader } from '../../../../../src/lib/base/due-time.ts'
 import { NODE } from '../../../../../src/lib/base/principal.ts'
 import { topicByName } from '../../../../../src/lib/metadata/image.ts'
 import { jobScenario, type JobScenario } from './job-scenario.ts'
 import { DAY_MS, HOUR_MS, JOBS, jumpClocks, loseCoordinator, runJobs, withIdleQueue, withTopic } from './job-topic.ts'
+import { queuesOf } from './queues-of.ts'
 
 describe('the loss of unread jobs', () => {
   async function losses({ weir, world }: JobScenario): Promise<readonly string[]> {
@@ -162,7 +162,7 @@ describe('the loss of unread jobs', () => {
       expect(await losses(scenario)).to.deep.equal(['q:compacted 3-5'])
       await scenario.world.sleep(2_000)
       const { id } = topicByName(scenario.cluster.image!, 'jobs')!
-      const shares = scenario.cluster.node(`b${topic.leader()}`).broker!.shares as ShareManager
+      const shares = queuesOf(scenario.cluster.node(`b${topic.leader()}`).broker!).shares
       const { schedule } = await shares.openView('q', { topicId: id, partition: 0 })
       expect(schedule.counts).to.include({ scheduled: 1, deadLetters: 1 })
       expect(await losses(scenario)).to.deep.equal(['q:compacted 3-5'])
@@ -245,7 +245,7 @@ describe('a dead job with only one copy', () => {
     jobScenario(1, async (scenario) => {
       const { cluster, weir, world } = scenario
       const topic = await withDeadJob(scenario)
-      const { letters } = cluster.node(`b${topic.leader()}`).broker!.shares as ShareManager
+      const { letters } = queuesOf(cluster.node(`b${topic.leader()}`).broker!).shares
       const read = letters.read.bind(letters)
       letters.read = async (...args) => {
         letters.read = read
@@ -267,7 +267,7 @@ describe('a dead job with only one copy', () => {
       jobScenario(1, async (scenario) => {
         const { cluster, weir, world } = scenario
         const topic = await withDeadJob(scenario, copy === 'letter' ? JOBS : LETTERS)
-        const shares = cluster.node(`b${topic.leader()}`).broker!.shares as ShareManager
+        const shares = queuesOf(cluster.node(`b${topic.leader()}`).broker!).shares
         const { dead } = await shares.openView('q', { topicId: topicByName(cluster.image!, 'jobs')!.id, partition: 0 })
         // A named letter's job expires with it, which would end the test early.
         Object.assign(dead, { expire: () => Promise.resolve(0) })

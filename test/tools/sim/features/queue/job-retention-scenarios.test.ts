@@ -5,6 +5,7 @@ import { expect } from 'chai'
 import { NODE } from '../../../../../src/lib/base/principal.ts'
 import { hang, jobScenario, type JobScenario } from './job-scenario.ts'
 import { DAY_MS, HOUR_MS, JOBS, jumpClocks, loseCoordinator, runJobs, withIdleQueue, withTopic } from './job-topic.ts'
+import { queuesOf } from './queues-of.ts'
 
 describe('retention of unfinished jobs', () => {
   it('spares month-old events that are forwarded to a live worker', () =>
@@ -69,7 +70,7 @@ describe('retention of unfinished jobs', () => {
       async (scenario) => {
         const { cluster, send, weir } = scenario
         const topic = await withTopic(scenario)
-        for (const { broker } of cluster.brokers) broker!.replicas.jobTopics!.markEventually = () => undefined
+        for (const { broker } of cluster.brokers) queuesOf(broker!).jobTopics.markEventually = () => undefined
         await weir.admin.resetQueue('q', 'start', { partitions: [JOBS], execute: true })
         await send(1)
         await topic.expire()
@@ -86,7 +87,7 @@ describe('retention of unfinished jobs', () => {
     jobScenario(1, async (scenario) => {
       const { cluster, send, weir, world } = scenario
       const topic = await withTopic(scenario)
-      for (const { broker } of cluster.brokers) broker!.groups.onShareReset = undefined
+      for (const { broker } of cluster.brokers) broker!.groups.shareHooks!.afterReset = () => Promise.resolve()
       await send(1)
       await topic.checkEvery(100)
       await weir.admin.resetQueue('q', 'start', { partitions: [JOBS], execute: true })

@@ -16,6 +16,7 @@ import type { Deliverable, Overtaking } from '../../checkers/overtaking.ts'
 import type { BrokerInternals, SimNode } from '../../sim-node.ts'
 import { GROUP, type SwarmQueue } from './swarm-queue.ts'
 import type { Swarm } from '../swarm.ts'
+import { queuesOf } from '../../features/queue/queues-of.ts'
 
 export interface ObservedLock extends RecordLock {
   readonly log: CommittedLog
@@ -185,7 +186,7 @@ export class LockObserver implements ShareConsumer {
   /** Returns the earliest end of a lock that is granted or renewed now. */
   #expiry({ stored }: Pick<ObservedLock, 'stored'>): number {
     const { broker, swarm } = this.#on
-    return swarm.world.nowMs + (stored?.durationMs ?? broker.shares.lockDurationMs(GROUP)) / CLOCK_RATE_MAX
+    return swarm.world.nowMs + (stored?.durationMs ?? queuesOf(broker).shares.lockDurationMs(GROUP)) / CLOCK_RATE_MAX
   }
 
   #leaderEpochOf({ partition, topicId }: PartitionId): number {

@@ -11,6 +11,7 @@ import { LockObserver, offsetsIn, type ObservedBroker } from './lock-observer.ts
 import { contentOf, letterHeader } from '../records.ts'
 import { DEAD_LETTER_TOPIC, type SwarmQueue } from './swarm-queue.ts'
 import type { Swarm } from '../swarm.ts'
+import { queuesOf } from '../../features/queue/queues-of.ts'
 
 /** Observes every running broker process, and each later one from the end of its first event. */
 export function observeQueue(swarm: Swarm, queue: SwarmQueue): void {
@@ -54,7 +55,7 @@ function observeCommits({ recorder }: Swarm, { checkers: { ledger } }: SwarmQueu
 }
 
 function observeShares(on: ObservedBroker): void {
-  const { shares } = on.broker
+  const shares: Shares = queuesOf(on.broker).shares
   const { plan, recorder } = on.swarm
   const { history } = on.queue.checkers
   const open = shares.open.bind(shares)

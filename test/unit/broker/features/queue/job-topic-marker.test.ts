@@ -30,13 +30,13 @@ describe('the first delayed job of a topic', () => {
     broker = await start(time, fakeData(time))
     await broker.apply({ kind: 'featureLevel', level: 3 }, ...brokers(1), ...topic('1'.repeat(32), 't', [1]))
     marking = deferred()
-    broker.replicas.jobTopics = new JobTopicMarker({
+    broker.replicas.produceStage = new JobTopicMarker({
       ...broker.ports,
       image: broker.image,
       announce: () => Promise.resolve(true),
       pending: { loaded: [], save: () => Promise.resolve() },
       send: () => marking.promise
-    })
+    }).produceStage
   })
   afterEach(() => broker.stop())
 

@@ -11,6 +11,7 @@ import type { Slice } from '../../../../../src/lib/base/scheduler.ts'
 import { fakeData } from '../../../../support/fake-ports.ts'
 import { FakeTime } from '../../../../support/fake-time.ts'
 import { brokers, start, topic } from '../../replica/replica-fixture.ts'
+import { NO_JOB_TOPICS } from './no-job-topics.ts'
 
 describe('the sweep of share partitions', () => {
   it('unloads at most 200 unused partitions per iteration', async () => {
@@ -26,6 +27,7 @@ describe('the sweep of share partitions', () => {
       time.soon(run)
     }
     const shares = new ShareManager({
+      jobTopics: NO_JOB_TOPICS,
       ...broker.ports,
       timers: { after: time.after.bind(time), cancel: time.cancel.bind(time), soon: time.soon.bind(time), schedule },
       replicas: broker.replicas,
@@ -54,6 +56,7 @@ describe('the sweep of share partitions', () => {
     // The share fits 10 partitions, and the reserve another 25.
     const tables = new TableBudget(16 * 160_000)
     const shares = new ShareManager({
+      jobTopics: NO_JOB_TOPICS,
       ...broker.ports,
       replicas: broker.replicas,
       image: broker.image,

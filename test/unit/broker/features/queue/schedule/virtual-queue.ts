@@ -26,6 +26,7 @@ import { recordsIn } from '../../../../../../src/lib/records/record.ts'
 import { fakeData } from '../../../../../support/fake-ports.ts'
 import { clockOf, FakeTime } from '../../../../../support/fake-time.ts'
 import { brokers, start, topic, type ReplicaFixture } from '../../../replica/replica-fixture.ts'
+import { NO_JOB_TOPICS } from '../no-job-topics.ts'
 
 export interface NewJob {
   readonly key?: string | undefined
@@ -181,6 +182,7 @@ export class VirtualQueue implements AsyncDisposable {
       clock: clockOf({ monotonicMs: () => this.time.monotonicMs(), wallMs: () => this.wallMs }),
       replicas,
       image,
+      jobTopics: NO_JOB_TOPICS,
       recordJobLoss: (loss: unknown) => Promise.resolve(this.losses.push(loss) > 0),
       tables: new TableBudget(2 ** 30),
       parkedMemory: this.memory,
