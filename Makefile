@@ -68,7 +68,7 @@ WEIR := node dist/src/cli/main.js
 
 .PHONY: build test test-slow test-sample release-check e2e lint verify fix proto proto-check proto-breaking proto-builds demo bench bench-kafka bench-mirror profile cluster fuzz clean test-nodes drill-smoke interop \
 	interop-mirrors bad-network pack pack-test pack-test-all test-examples kafka-messages kafka-responses differential sim sim-shrink sim-raft sim-traffic mutants compat-sample docs \
-	drill-upgrade drill-disk-fault test-buckets test-console test-deploy test-kubernetes test-platforms test-memory help coverage soak bench-tiering bench-schemas bench-grpc bench-clients schema-verdicts schema-contracts
+	drill-upgrade drill-disk-fault test-buckets test-console test-deploy test-kubernetes test-platforms test-memory test-core help coverage soak bench-tiering bench-schemas bench-grpc bench-clients schema-verdicts schema-contracts
 
 # Installs when node_modules is missing or older than the lock file.
 node_modules/.package-lock.json: package-lock.json
@@ -98,6 +98,10 @@ test-slow: build
 test-sample: build
 	@$(PARALLEL_MOCHA) $(filter dist/test/system/compat/%,$(SUITE)); status=$$?; \
 	$(PARALLEL_MOCHA) --fgrep @slow --invert $(filter $(SAMPLE_DIRS),$(SUITE)) && exit $$status
+
+# Builds a copy without broker/features, and runs the failover tests and the plain simulator on it.
+test-core: node_modules/.package-lock.json
+	@.ci/test-core
 
 # Runs all checks that a release must pass. ONLY="slow sim" selects some of the jobs in .ci/run.
 release-check:

@@ -2,6 +2,7 @@
 // so the part is a bundle of its own. It exports a function that takes the broker's gRPC methods, which are slow to load.
 
 import { build, type Plugin } from 'esbuild'
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 
 import { builtPath, pathFilter, repoPath } from '../paths.ts'
@@ -27,6 +28,8 @@ export const lazyRegistryClient = replacing(
 
 /** Resolves with the input files. */
 export async function writeRegistryClient(directory: string, ownModules: Plugin): Promise<readonly string[]> {
+  // A broker can be built without its features.
+  if (!existsSync(repoPath('broker/features'))) return []
   const { metafile, outputFiles } = await build({
     entryPoints: [builtPath('broker/features/mirror/schemas/registry-client.ts')],
     absWorkingDir: repoPath('.'),
