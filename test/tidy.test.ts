@@ -182,6 +182,13 @@ describe('tidy', () => {
     expect(production.filter((file) => killTimer.test(text(file)))).to.deep.equal([])
   })
 
+  it('lets no feature assign a field of the core', () => {
+    const assignment = /\b(core|groups|logs|replicas|transactions|partition)\.[\w.]+ (\?\?)?= |\.preparations\.all\b/
+    expect('core.logs.onSpaceMeasured = check').to.match(assignment)
+    const features = production.filter((file) => file.startsWith('broker/features/'))
+    expect(findMatches(features, 'an assignment', assignment)).to.deep.equal([])
+  })
+
   it('leaves the choice of leaders to decidePartition', () => {
     const others = production.filter((file) => /^controller\/(?!state\/leaders\/)/.test(file))
     expect(
