@@ -17,7 +17,7 @@ import { findUnknownArguments } from './examples.ts'
 import { codeBlocks } from './markdown.ts'
 import { read } from './pages.ts'
 
-const RECORD = 'OAK {"delay":12}'
+const KAFKA_RECORD = 'erin: hello from kafkajs'
 
 describe('README examples @slow', () => {
   let cluster: Cluster
@@ -81,6 +81,15 @@ describe('README examples @slow', () => {
     }
   })
 
+  it('runs the failover drill', async () => {
+    const text = programs('sh').find((block) => block.includes('weir drill'))
+    // A busy machine can exceed the drill's time limit, which gives exit code 4 and is not a fault of the example.
+    const out = await run('sh', ['-c', `${text!.trim()} || test $? = 4`])
+    for (const count of ['acknowledged but lost', 'duplicated', 'reordered']) {
+      expect(out).to.match(new RegExp(`^${count}:? +0$`, 'm'))
+    }
+  })
+
   it('runs the examples of `weir --help`', async () => {
     const examples = (await run('weir', ['--help'])).split('\nExamples:\n')[1]!
     const [up, ...lines] = examples.replaceAll('greetings', 'help').match(/^ {4}.*$/gm)!
@@ -99,9 +108,10 @@ describe('README examples @slow', () => {
     expect(out).to.equal('sending to alice@example.com, attempt 1\n')
   })
 
-  it('runs the SDK, kafkajs, worker and test cluster examples', async () => {
-    const [sdk, testing, ...more] = programs('ts')
-    const [kafka, kafkaGroup, worker, ...others] = programs('js')
+  it('runs the SDK, kafkajs and test cluster examples', async () => {
+    const [testing, ...more] = programs('ts')
+    const [kafka, ...others] = programs('js')
+    const [sdk] = programs('ts', 'docs/sdk.md')
     expect([...more, ...others], 'README examples that this test does not cover').to.deep.equal([])
     const schemas = programs('ts', 'docs/sdk.md').find((text) => text.includes('weir/schemas'))
     for (const [name, text] of Object.entries({ sdk, testing, schemas })) {
@@ -111,15 +121,10 @@ describe('README examples @slow', () => {
     const node = (name: string, isDone?: (out: string) => boolean) =>
       run(process.execPath, [join(scratch.path, name)], isDone)
     expect(await node('out/schemas.js')).to.equal('{ id: 9007199254740993n }\n')
-    const hasRecord = (out: string) => out.includes(RECORD)
-    for (const [name, text] of Object.entries({ kafka, kafkaGroup, worker })) {
-      writeFileSync(join(scratch.path, `${name}.js`), text!)
-    }
+    writeFileSync(join(scratch.path, 'kafka.js'), kafka!)
     for (const times of [1, 2]) {
-      expect((await node('out/sdk.js')).match(/OAK/g)).to.have.length(2 * times - 1)
-      await node('kafka.js')
-      await node('kafkaGroup.js', hasRecord)
-      expect(await node('worker.js', (out) => out.includes('\n'))).to.match(/^billing alice, attempt \d\n/)
+      expect(await node('out/sdk.js')).to.equal('OAK {"delay":12}\n'.repeat(times))
+      expect(await node('kafka.js', (out) => out.includes(KAFKA_RECORD))).to.contain(KAFKA_RECORD)
       expect(await node('out/testing.js')).to.equal("[ 'before', 'after' ]\n")
     }
   })

@@ -104,9 +104,9 @@ for (const language of LANGUAGES) {
 
     if (language !== 'Python') return
 
-    it('has a producer and a group consumer of at most ten lines, as does the README', async () => {
+    it('has a producer and a group consumer of at most ten lines, and the README has the same producer', async () => {
       const texts = codeBlocks(read(GUIDE), 'python')
-      expect(codeBlocks(read('README.md'), 'python')).to.deep.equal(texts)
+      expect(codeBlocks(read('README.md'), 'python')).to.deep.equal(texts.slice(0, 1))
       for (const text of texts) {
         expect(text.split('\n').filter((line) => !/^(import |from |$)/.test(line))).to.have.length.at.most(10)
         expect(text).to.not.match(/;|.{121}/)

@@ -1,4 +1,5 @@
-// Runs the README's Node.js examples against an installed package, with only the addresses and the package name changed.
+// Runs the Node.js examples of the README, and the first ones of the SDK and queue guides, against an installed package.
+// Only the addresses and the package name are changed.
 // .ci/pack-test sets PACKAGE, the PROJECT_DIR in which it is installed, and the SERVER_DIR in which `weir` is.
 
 import { expect } from 'chai'
@@ -43,8 +44,11 @@ const SCHEMAS = `
 describe(`the installed ${PACKAGE} on Node.js ${process.version}`, () => {
   const dir = makeTempDir('installed')
   const terminal = new Terminal(dir.path)
-  const [sdk, testing] = codeBlocks(README, 'ts')
-  const [kafka, kafkaGroup, worker] = codeBlocks(README, 'js')
+  const [testing] = codeBlocks(README, 'ts')
+  const [kafka] = codeBlocks(README, 'js')
+  const [sdk] = codeBlocks(read('docs/sdk.md'), 'ts')
+  const [worker] = codeBlocks(read('docs/queues.md'), 'js')
+  const [addJob] = codeBlocks(read('docs/queues.md'), 'sh')
   let bucket: ObjectServer
   let cluster: LocalCluster
 
@@ -85,8 +89,9 @@ describe(`the installed ${PACKAGE} on Node.js ${process.version}`, () => {
 
   it('runs the SDK and worker examples', async () => {
     expect(await terminal.run(`node ${save('sdk.mjs', sdk!)}`)).to.equal('OAK {"delay":12}\n')
+    await terminal.run(addJob!)
     using running = terminal.start(`node ${save('worker.mjs', worker!)}`)
-    await running.prints(/^billing alice, attempt 1\n$/)
+    await running.prints(/^sending to alice@example\.com, attempt 1\n$/)
   })
 
   it('encodes and decodes with schemas, also in its CommonJS copy', async () => {
@@ -121,9 +126,8 @@ describe(`the installed ${PACKAGE} on Node.js ${process.version}`, () => {
   it('runs the quick start, and the Kafka and test cluster examples', async () => {
     const quickStart = codeBlocks(README, 'sh').find((block) => block.includes('weir topic create'))
     expect(await terminal.run(quickStart!)).to.include('good morning')
-    await terminal.run(`node ${save('kafka.mjs', kafka!)}`)
-    using consumer = terminal.start(`node ${save('group.mjs', kafkaGroup!)}`)
-    await consumer.prints(/^OAK \{"delay":12\}$/m)
+    using client = terminal.start(`node ${save('kafka.mjs', kafka!)}`)
+    await client.prints(/^erin: hello from kafkajs$/m)
     expect(await terminal.run(`node ${save('testing.mjs', testing!)}`)).to.equal("[ 'before', 'after' ]\n")
   })
 

@@ -10,6 +10,8 @@ import { retry } from '../../../src/lib/base/retry.ts'
 import { LOG_FILE_BYTES } from '../../../src/lib/os/error-output.ts'
 import { scratch } from '../../support/scratch.ts'
 import { requirePrograms } from '../deploy/programs.ts'
+import { codeBlocks } from '../docs/markdown.ts'
+import { read } from '../docs/pages.ts'
 import { blocksUnder } from '../docs/procedure.ts'
 import { Wine, type WindowsProcess } from './wine/wine.ts'
 
@@ -88,9 +90,9 @@ async function readTopic({ bootstrap }: Up, topic: string): Promise<string[]> {
   }
 }
 
-/** Saves an example of the README as example.mjs, and starts it. */
-function startExample(heading: string, language: string, bootstrap = ''): WindowsProcess {
-  const [code] = blocksUnder('README.md', heading, language)
+/** Saves the first example of a page in the given language as example.mjs, and starts it. */
+function startExample(page: string, language: string, bootstrap = ''): WindowsProcess {
+  const [code] = codeBlocks(read(page), language)
   wine.project.write({ 'example.mjs': code!.replace('127.0.0.1:7201', bootstrap) })
   return wine.start(['example.mjs'])
 }
@@ -110,7 +112,7 @@ describe('Windows, under Wine', () => {
   })
 
   it("runs the README's cluster inside a test", async () => {
-    const example = startExample('A cluster inside a test', 'ts')
+    const example = startExample('README.md', 'ts')
     expect(await example.exitCode, example.output()).to.equal(0)
     expect(example.output()).to.contain("[ 'before', 'after' ]")
   })
@@ -143,15 +145,17 @@ describe('Windows, under Wine', () => {
       for (const text of ['hello\n', 'good morning\n', 'hi\n', 'again\n', 'healthy']) expect(output).to.contain(text)
     })
 
-    it("runs the README's SDK example", async () => {
-      const example = startExample('Node.js SDK', 'ts', cluster.bootstrap)
+    it('runs the first example of the SDK guide', async () => {
+      const example = startExample('docs/sdk.md', 'ts', cluster.bootstrap)
       expect(await example.exitCode, example.output()).to.equal(0)
       expect(example.output()).to.equal('OAK {"delay":12}\n')
     })
 
-    it("runs the README's worker until Ctrl-C", async () => {
-      const example = startExample('A worker', 'js', cluster.bootstrap)
-      await example.printed(/billing alice, attempt 1/)
+    it('runs the worker of the queue guide until Ctrl-C', async () => {
+      await cluster.run('weir topic create emails')
+      await cluster.run('weir produce emails', 'alice@example.com\r\n')
+      const example = startExample('docs/queues.md', 'js', cluster.bootstrap)
+      await example.printed(/sending to alice@example\.com, attempt 1/)
       example.pressCtrlC()
       await example.exitCode
     })

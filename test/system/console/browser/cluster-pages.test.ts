@@ -10,7 +10,7 @@ import { PortReservations } from '../../../../src/lib/os/port-reservations.ts'
 import { restoreAll } from '../../../support/cluster-fixture.ts'
 import { until } from '../../../support/ledger.ts'
 import { consoleCluster, type ConsoleCluster } from '../console-cluster.ts'
-import { audit, useBrowser } from './harness.ts'
+import { audit, saveManualPicture, useBrowser } from './harness.ts'
 
 const RECORDS = 120
 /** The browser resolves this name to the test's own broker, as it would after DNS rebinding. */
@@ -308,6 +308,8 @@ describe('console in a browser: cluster pages', () => {
     await page.getByRole('button', { name: 'Explain partition 0' }).click()
     await partitionOf(page, 0).getByText('Next step:').first().waitFor()
     await audit(page, 'topic-failover')
+    // The source of docs/console.png.
+    await saveManualPicture(page, 'console')
 
     await page.getByRole('link', { name: 'Overview' }).click()
     await page

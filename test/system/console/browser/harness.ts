@@ -82,6 +82,17 @@ async function saveScreenshot(page: Page, name: string): Promise<void> {
   await page.screenshot({ path: join(directory, `${name}.png`), fullPage, caret: 'initial' })
 }
 
+/**
+ * Saves the page's content as a picture for the manual. It must not show the release number, as the sidebar does, or
+ * every release would make it stale.
+ */
+export async function saveManualPicture(page: Page, name: string): Promise<void> {
+  const content = page.getByRole('main')
+  expect(await content.innerText(), `the picture ${name}`).to.not.match(/\bv\d+\.\d+\.\d+/)
+  const directory = process.env['SCREENSHOTS']
+  if (directory !== undefined) await content.screenshot({ path: join(directory, `${name}.png`), caret: 'initial' })
+}
+
 async function findViolations(page: Page, options: axe.RunOptions): Promise<string[]> {
   if (await page.evaluate<boolean>('window.axe === undefined')) await page.evaluate(axe.source)
   const run = `axe.run(${JSON.stringify({ ...options, resultTypes: ['violations'], preload: false })})`
