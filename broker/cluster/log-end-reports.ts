@@ -2,7 +2,7 @@
 
 import { WeirError } from '../../src/lib/base/error-code.ts'
 import { getOrCreate } from '../../src/lib/base/maps.ts'
-import type { MetadataDelta } from '../../src/lib/metadata/delta.ts'
+import type { MetadataChanges } from '../../src/lib/metadata/changes.ts'
 import { partitionOf, type MetadataImage } from '../../src/lib/metadata/image.ts'
 import { NetworkError, type Logger, type Timer, type Timers } from '../../src/lib/ports.ts'
 import type { LogEnd } from '../../src/lib/rpc/messages.ts'
@@ -46,7 +46,7 @@ export class LogEndReports {
     if (this.#timer !== undefined) this.#deps.timers.cancel(this.#timer)
   }
 
-  #metadataChanged(delta: MetadataDelta, next: MetadataImage): void {
+  #metadataChanged(delta: MetadataChanges, next: MetadataImage): void {
     this.#isUrgent ||= [...delta.changedBrokers].includes(this.#deps.brokerId)
     for (const topicId of delta.changedTopicIds) {
       for (const partition of delta.changedPartitions(topicId)) {

@@ -3,6 +3,7 @@
 
 import { SerialQueue, yieldToEventLoop } from '../../src/lib/base/async.ts'
 import { Priority, type EventLoop } from '../../src/lib/base/scheduler.ts'
+import { changesBetween, type MetadataChanges } from '../../src/lib/metadata/changes.ts'
 import { decodeRecord } from '../../src/lib/metadata/codec.ts'
 import { MetadataDelta } from '../../src/lib/metadata/delta.ts'
 import { EMPTY_IMAGE, type MetadataImage } from '../../src/lib/metadata/image.ts'
@@ -13,7 +14,7 @@ import type { WatchResponse } from '../../src/lib/rpc/messages.ts'
 const SLICE_RECORDS = 10_000
 
 /** Applies a metadata change. The next subscriber and the next change wait until the promise resolves. */
-export type MetadataSubscriber = (delta: MetadataDelta, previous: MetadataImage, next: MetadataImage) => Promise<void>
+export type MetadataSubscriber = (delta: MetadataChanges, previous: MetadataImage, next: MetadataImage) => Promise<void>
 
 export class MetadataLoader {
   readonly #logger: Logger
@@ -112,7 +113,7 @@ export class MetadataLoader {
       if (++replayed % SLICE_RECORDS === 0) await yieldToEventLoop(this.#loop, Priority.node)
     }
     this.#image = delta.apply(message.toOffset)
-    const change = message.image ? MetadataDelta.between(previous, this.#image) : delta
+    const change = message.image ? changesBetween(previous, this.#image) : delta
     for (const publish of this.#subscribers) await publish(change, previous, this.#image)
     this.#publishedOffset = message.toOffset
   }

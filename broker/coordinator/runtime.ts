@@ -4,7 +4,7 @@
 import { noop, sleep } from '../../src/lib/base/async.ts'
 import { err, errFrom, ok, type Result } from '../../src/lib/base/error-code.ts'
 import { backoffMs } from '../../src/lib/base/retry.ts'
-import type { MetadataDelta } from '../../src/lib/metadata/delta.ts'
+import type { MetadataChanges } from '../../src/lib/metadata/changes.ts'
 import { coordinatorTopic } from '../../src/lib/metadata/coordinator-topic.ts'
 import type { MetadataImage } from '../../src/lib/metadata/image.ts'
 import type { Timer } from '../../src/lib/ports.ts'
@@ -157,7 +157,7 @@ export class CoordinatorRuntime<R, S extends Shard<R>> {
   }
 
   /** Forwards a metadata change to all loaded shards. */
-  metadataChanged(delta: MetadataDelta, previous: MetadataImage, next: MetadataImage): void {
+  metadataChanged(delta: MetadataChanges, previous: MetadataImage, next: MetadataImage): void {
     for (const handle of this.servingShards())
       handle.call((shard) => {
         shard.metadataChanged(delta, previous, next)

@@ -3,7 +3,7 @@
 
 import type { Result } from '../../src/lib/base/error-code.ts'
 import type { ProducerIdAndEpoch } from '../../src/lib/base/producer-id-and-epoch.ts'
-import type { MetadataDelta } from '../../src/lib/metadata/delta.ts'
+import type { MetadataChanges } from '../../src/lib/metadata/changes.ts'
 import type { MetadataImage } from '../../src/lib/metadata/image.ts'
 import type { NodeClock, Logger, Metrics, Random, Timers } from '../../src/lib/ports.ts'
 
@@ -29,7 +29,7 @@ export interface Shard<R> {
    */
   stop(): void
   /** Called when the cluster metadata changes, and only between `start` and `stop`. */
-  metadataChanged(delta: MetadataDelta, previous: MetadataImage, next: MetadataImage): void
+  metadataChanged(delta: MetadataChanges, previous: MetadataImage, next: MetadataImage): void
 }
 
 /** The outcome of `ShardContext.write`. */

@@ -5,7 +5,7 @@ import type { Access } from '../../src/lib/access/authorizer.ts'
 import { assert } from '../../src/lib/base/assert.ts'
 import { err, errFrom, ErrorCode, fault, type Fault, type Result } from '../../src/lib/base/error-code.ts'
 import { StringMap } from '../../src/lib/base/string-map.ts'
-import type { MetadataDelta } from '../../src/lib/metadata/delta.ts'
+import type { MetadataChanges } from '../../src/lib/metadata/changes.ts'
 import type { MetadataImage } from '../../src/lib/metadata/image.ts'
 import type { ShardContext } from '../coordinator/shard.ts'
 import { ClassicGroup, type ClassicGroupDependencies } from './classic/classic-group.ts'
@@ -153,7 +153,7 @@ export class GroupRegistry {
 
   // ---- topics -----------------------------------------------------------------------------------------------
 
-  metadataChanged(delta: MetadataDelta, previous: MetadataImage, next: MetadataImage): void {
+  metadataChanged(delta: MetadataChanges, previous: MetadataImage, next: MetadataImage): void {
     const sizeIn = (image: MetadataImage, topicId: string) => image.topics.get(topicId)?.partitions.length
     const hasGrown = [...delta.changedTopicIds].some((topicId) => sizeIn(previous, topicId) !== sizeIn(next, topicId))
     if (!hasGrown && delta.deletedTopics.size === 0 && previous.acls === next.acls) return

@@ -7,7 +7,7 @@ import { indexedItems, indexPartitions } from '../../src/lib/base/partition-inde
 import type { ProducerIdAndEpoch } from '../../src/lib/base/producer-id-and-epoch.ts'
 import type { TopicPartition } from '../../src/lib/base/topic-partition.ts'
 import { isPurged } from '../../src/lib/metadata/deleted-topics.ts'
-import type { MetadataDelta } from '../../src/lib/metadata/delta.ts'
+import type { MetadataChanges } from '../../src/lib/metadata/changes.ts'
 import type { MetadataImage } from '../../src/lib/metadata/image.ts'
 import { isProvisional, type IdAdmission } from '../coordinator/id-limit.ts'
 import { checkPartitionExists } from '../coordinator/partition-check.ts'
@@ -148,7 +148,7 @@ export class GroupShard implements Shard<GroupRecord> {
     this.shares.stop()
   }
 
-  metadataChanged(delta: MetadataDelta, previous: MetadataImage, next: MetadataImage): void {
+  metadataChanged(delta: MetadataChanges, previous: MetadataImage, next: MetadataImage): void {
     if (delta.deletedTopics.size > 0 || next.deletedTopics !== previous.deletedTopics)
       this.#deleteOffsetsOfDeletedTopics()
     if (this.#expiryCheck?.intervalMs !== this.#settings.offsetsCheckIntervalMs) this.#scheduleExpiry()

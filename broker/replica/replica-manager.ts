@@ -8,7 +8,7 @@ import { supports } from '../../src/lib/base/features.ts'
 import { getOrCreate } from '../../src/lib/base/maps.ts'
 import type { BrokerConfig } from '../../src/lib/config/keys.ts'
 import { isRetainedBy } from '../../src/lib/metadata/deleted-topics.ts'
-import type { MetadataDelta } from '../../src/lib/metadata/delta.ts'
+import type { MetadataChanges } from '../../src/lib/metadata/changes.ts'
 import { canJoinIsr, EMPTY_IMAGE, partitionOf, type MetadataImage } from '../../src/lib/metadata/image.ts'
 import { localChanges, type LocalChange, type LocalChangeKind } from '../../src/lib/metadata/local-changes.ts'
 import { RECOVERY_GAP } from '../../src/lib/metadata/recovered-partition.ts'
@@ -183,14 +183,14 @@ export class ReplicaManager {
   }
 
   /** Applies a metadata change. Deletions go first, so that the freed disk space is available to new replicas. */
-  apply(delta: MetadataDelta, previous: MetadataImage, next: MetadataImage): Promise<void> {
+  apply(delta: MetadataChanges, previous: MetadataImage, next: MetadataImage): Promise<void> {
     return this.#changes.run(() => {
       this.#image = next
       return this.#apply(delta, previous, next)
     })
   }
 
-  async #apply(delta: MetadataDelta, previous: MetadataImage, next: MetadataImage): Promise<void> {
+  async #apply(delta: MetadataChanges, previous: MetadataImage, next: MetadataImage): Promise<void> {
     for (const follower of this.#followers.values()) follower.checkBrokerEpoch()
     const haveDefaultsChanged = this.#configs.updateDefaults(next)
     const changes = localChanges(this.#deps.brokerId, delta, previous, next)

@@ -7,7 +7,7 @@ import { ADMIN_KEYS, checkTopicConfig, normalizeValue } from '../../src/lib/conf
 import { BROKER_KEYS, CONTROLLER_KEYS, lookup, parseValue, unknownKey } from '../../src/lib/config/keys.ts'
 import { LEVEL_ONE_BROKER_SETTINGS } from '../../src/lib/config/level-one-settings.ts'
 import { clusterLayers, resolve, topicConfig, type Layer } from '../../src/lib/config/resolver.ts'
-import { configDifference } from '../../src/lib/metadata/delta.ts'
+import { configDifference } from '../../src/lib/metadata/config-difference.ts'
 import { checkFeatureLevel } from '../../src/lib/metadata/feature-level.ts'
 import { NO_CONFIGS, type ConfigEntries, type MetadataImage } from '../../src/lib/metadata/image.ts'
 import type { ConfigRecord } from '../../src/lib/metadata/records.ts'

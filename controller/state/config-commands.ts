@@ -12,9 +12,9 @@ import { coordinatorTopic } from '../../src/lib/metadata/coordinator-topic.ts'
 import {
   brokerFileDifference,
   configDifference,
-  groupConfigDifference,
-  MetadataDelta
-} from '../../src/lib/metadata/delta.ts'
+  groupConfigDifference
+} from '../../src/lib/metadata/config-difference.ts'
+import { MetadataDelta } from '../../src/lib/metadata/delta.ts'
 import {
   NO_CONFIGS,
   topicByName,

@@ -7,7 +7,8 @@ import { err, ok, type Err, type Result } from '../../src/lib/base/error-code.ts
 import { retainValuesOf } from '../../src/lib/config/deletion-settings.ts'
 import { BROKER_KEYS } from '../../src/lib/config/keys.ts'
 import { COORDINATOR_POLICY, deadJobsTopicName, internalFlag } from '../../src/lib/metadata/coordinator-topic.ts'
-import { brokerFileDifference, MetadataDelta } from '../../src/lib/metadata/delta.ts'
+import { brokerFileDifference } from '../../src/lib/metadata/config-difference.ts'
+import { MetadataDelta } from '../../src/lib/metadata/delta.ts'
 import { NEWEST_FEATURE_LEVEL } from '../../src/lib/metadata/feature-level.ts'
 import {
   topicByName,

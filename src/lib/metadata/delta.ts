@@ -4,27 +4,20 @@
 import { assert, unreachable } from '../base/assert.ts'
 import { getOrCreate } from '../base/maps.ts'
 import { aclKey, type Acl } from './acl.ts'
-import { backupRecord } from './backup.ts'
-import { deletedNameRecords, withDeletedNames } from './deleted-topic-names.ts'
+import type { MetadataChanges } from './changes.ts'
+import { withDeletedNames } from './deleted-topic-names.ts'
 import {
-  clusterIdRecord,
   NO_CONFIGS,
-  brokerRecords,
-  retainRecord,
-  topicRecords,
   withChange,
-  withDeletedAsLive,
   type BrokerImage,
-  type ConfigEntries,
   type DeletedTopic,
   type MetadataImage,
   type CompletedRequest,
-  type TopicImage,
-  type UserCredentials
+  type TopicImage
 } from './image.ts'
-import { mirrorRecords, MirrorsDraft } from './mirror-records.ts'
+import { MirrorsDraft } from './mirror-records.ts'
 import type { TopicMirror } from './mirror.ts'
-import { moveQueueDifference, MoveQueueDraft } from './move-queue.ts'
+import { MoveQueueDraft } from './move-queue.ts'
 import type {
   BrokerChangeRecord,
   BrokerFileRecord,
@@ -43,7 +36,7 @@ import type {
   ScramMechanism,
   TopicMirrorRecord
 } from './records.ts'
-import { remoteDifference, RemoteDraft } from './remote-records.ts'
+import { RemoteDraft } from './remote-records.ts'
 import type { RestoreGap, RestoreImage, RestoreRecord, TopicRestore, TopicSource } from './restore.ts'
 
 /** Limits on the request deduplication cache: the number of requests, and the total length of their ids and replies. */
@@ -74,7 +67,7 @@ interface TopicDraft {
  * if a record contradicts the state, for example by naming an unknown topic or skipping a partition epoch. Continuing
  * would make this node's metadata diverge from that of other nodes.
  */
-export class MetadataDelta {
+export class MetadataDelta implements MetadataChanges {
   readonly base: MetadataImage
   readonly #drafts = new Map<string, TopicDraft>()
   readonly #deletedTopics = new Map<string, TopicImage>()
@@ -122,31 +115,20 @@ export class MetadataDelta {
     this.#restore = base.restore
   }
 
-  /** Ids of topics that are new or newly marked, or have new or changed partitions. */
   get changedTopicIds(): Iterable<string> {
     return this.#drafts.keys()
   }
-  /** Returns the numbers of the new and changed partitions of a topic. */
   changedPartitions(topicId: string): ReadonlySet<number> {
     return this.#drafts.get(topicId)?.touched ?? NONE
   }
-  /** Deleted topics by topic id, as they were in `base`, whether they can be undeleted or not. */
   get deletedTopics(): ReadonlyMap<string, TopicImage> {
     return this.#deletedTopics
   }
-  /** Ids of brokers that were registered, changed or unregistered. */
   get changedBrokers(): Iterable<number> {
     return this.#brokers.keys()
   }
-  /** Ids of topics whose topic-level configuration changed. */
   get changedTopicConfigs(): Iterable<string> {
     return this.#topicConfigs.keys()
-  }
-  get changedBrokerConfigs(): Iterable<number> {
-    return this.#brokerConfigs.keys()
-  }
-  get clusterConfigsChanged(): boolean {
-    return this.#clusterConfigs !== undefined
   }
 
   replay(record: MetadataRecord): void {
@@ -284,15 +266,6 @@ export class MetadataDelta {
       ...(this.#restore && { restore: this.#restore }),
       requests: evictOldRequests(this.#requests) ?? this.base.requests
     }
-  }
-
-  /** Returns a delta that transforms `base` into `next`. Used when the metadata feed restarts with a full image. */
-  static between(base: MetadataImage, next: MetadataImage): MetadataDelta {
-    const delta = new MetadataDelta(base)
-    for (const topicId of base.deletedTopics.keys()) delta.replay({ kind: 'undeleteTopic', topicId })
-    for (const record of difference(withDeletedAsLive(base), withDeletedAsLive(next))) delta.replay(record)
-    for (const deleted of next.deletedTopics.values()) delta.replay(retainRecord(deleted))
-    return delta
   }
 
   #addRequest({ command, reply, requestId }: RequestRecord): void {
@@ -560,7 +533,7 @@ export class MetadataDelta {
   #applyConfigs(): MetadataImage['configs'] {
     const { configs } = this.base
     const drafts = this.#topicConfigs.size + this.#brokerConfigs.size + this.#brokerFiles.size + this.#groupConfigs.size
-    if (drafts === 0 && !this.clusterConfigsChanged) return configs
+    if (drafts === 0 && this.#clusterConfigs === undefined) return configs
     return {
       topics: patched(configs.topics, emptyAsRemoved(this.#topicConfigs)),
       brokers: patched(configs.brokers, emptyAsRemoved(this.#brokerConfigs)),
@@ -572,7 +545,6 @@ export class MetadataDelta {
 }
 
 const NONE: ReadonlySet<number> = new Set()
-const NO_CREDENTIALS: UserCredentials = new Map()
 
 function draftOf<K, Name, Value>(
   drafts: Map<K, Map<Name, Value>>,
@@ -612,155 +584,4 @@ function patched<K, V>(map: ReadonlyMap<K, V>, changes: ReadonlyMap<K, V | undef
     else next.set(key, value)
   }
   return next
-}
-
-// ---- difference of two images ---------------------------------------------------------------------------
-
-function* difference(base: MetadataImage, next: MetadataImage): Generator<MetadataRecord> {
-  if (next.clusterId !== base.clusterId || next.clusterUuid !== base.clusterUuid) yield clusterIdRecord(next)
-  if (next.featureLevel !== base.featureLevel) yield { kind: 'featureLevel', level: next.featureLevel }
-  if (next.nextProducerId !== base.nextProducerId) {
-    yield { kind: 'producerIds', nextProducerId: next.nextProducerId }
-  }
-  if (next.schemaIdSkips !== base.schemaIdSkips) yield { kind: 'schemaIdSkips', count: next.schemaIdSkips ?? 0 }
-  if (next.schemaPredecessor !== base.schemaPredecessor)
-    yield { kind: 'schemaPredecessor', clusterId: next.schemaPredecessor ?? '' }
-  if (next.restore) yield { kind: 'restore', ...next.restore }
-  for (const { id, epoch } of base.brokers.values()) {
-    if (!next.brokers.has(id)) yield { kind: 'unregisterBroker', brokerId: id, brokerEpoch: epoch }
-  }
-  for (const broker of next.brokers.values()) {
-    const old = base.brokers.get(broker.id)
-    if (old === undefined || !sameFields(old, broker)) yield* brokerRecords(broker)
-  }
-  for (const topicId of base.topics.keys()) {
-    if (!next.topics.has(topicId)) yield { kind: 'removeTopic', topicId }
-  }
-  for (const topic of next.topics.values()) yield* topicDifference(base.topics.get(topic.id), topic)
-  yield* moveQueueDifference(base.moveQueue, next.moveQueue)
-  yield* deletedNameRecords(next.deletedTopicNames)
-  for (const topicId of next.purgedExcludedIds ?? []) yield { kind: 'purgedExcluded', topicId }
-  yield* configDifference('broker', '', base.configs.cluster, next.configs.cluster)
-  for (const id of new Set([...base.configs.brokers.keys(), ...next.configs.brokers.keys()])) {
-    yield* configDifference('broker', String(id), base.configs.brokers.get(id), next.configs.brokers.get(id))
-  }
-  for (const brokerId of new Set([...base.configs.files.keys(), ...next.configs.files.keys()])) {
-    yield* brokerFileDifference(brokerId, base.configs.files.get(brokerId), next.configs.files.get(brokerId))
-  }
-  for (const id of next.topics.keys()) {
-    yield* configDifference('topic', id, base.configs.topics.get(id), next.configs.topics.get(id))
-  }
-  for (const group of new Set([...base.configs.groups.keys(), ...next.configs.groups.keys()])) {
-    yield* groupConfigDifference(group, base.configs.groups.get(group), next.configs.groups.get(group))
-  }
-  for (const name of new Set([...base.users.keys(), ...next.users.keys()])) {
-    yield* userDifference(name, base.users.get(name), next.users.get(name))
-  }
-  for (const [key, acl] of base.acls) if (!next.acls.has(key)) yield { kind: 'removeAcl', ...acl }
-  for (const [key, acl] of next.acls)
-    if (!base.acls.has(key) || base.orphanedAcls?.has(key) === true) yield { kind: 'acl', ...acl }
-  for (const entity of new Set([...base.quotas.keys(), ...next.quotas.keys()])) {
-    yield* quotaDifference(entity, base.quotas.get(entity), next.quotas.get(entity))
-  }
-  for (const name of base.mirrors.keys()) yield { kind: 'removeMirror', name }
-  yield* mirrorRecords(next.mirrors, next.orphanedAcls)
-  yield* remoteDifference(base.remote, next.remote)
-  if (base.backup !== next.backup) yield backupRecord(next.backup)
-  // Evicted requests need no record. `apply` enforces the size limits itself, so it evicts exactly the requests that
-  // are missing from `next`.
-  for (const [requestId, completed] of next.requests) {
-    if (!base.requests.has(requestId)) yield { kind: 'request', requestId, ...completed }
-  }
-}
-
-function* topicDifference(old: TopicImage | undefined, next: TopicImage): Generator<MetadataRecord> {
-  if (old === undefined) {
-    yield* topicRecords(next)
-    return
-  }
-  for (const marker of next.missedMarkers?.slice(old.missedMarkers?.length) ?? []) {
-    yield { kind: 'missedMarker', topicId: next.id, ...marker }
-  }
-  if (next.mirror && JSON.stringify(next.mirror) !== JSON.stringify(old.mirror)) {
-    yield { kind: 'topicMirror', topicId: next.id, ...next.mirror }
-  }
-  if (next.firstCheckedEpochs && next.firstCheckedEpochs.join() !== old.firstCheckedEpochs?.join()) {
-    yield { kind: 'checkedEpochs', topicId: next.id, epochs: next.firstCheckedEpochs }
-  }
-  if (next.restored && !old.restored) yield { kind: 'topicRestore', topicId: next.id, ...next.restored }
-  if (next.source && JSON.stringify(next.source) !== JSON.stringify(old.source)) {
-    yield { kind: 'topicSource', topicId: next.id, ...next.source }
-  }
-  for (const gap of next.gaps?.slice(old.gaps?.length) ?? []) yield { kind: 'restoreGap', topicId: next.id, ...gap }
-  if (next.isInternal && !old.isInternal) yield { kind: 'internalTopic', topicId: next.id }
-  if (next.hadLetters && !old.hadLetters) yield { kind: 'letterTopic', topicId: next.id }
-  if (next.hasJobs && !old.hasJobs) yield { kind: 'jobTopic', topicId: next.id }
-  for (const [partition, image] of next.partitions.entries()) {
-    // Every change increments the partition epoch, so a partition is unchanged if its epoch is unchanged.
-    if (old.partitions[partition]?.partitionEpoch !== image.partitionEpoch) {
-      yield { kind: 'partition', topicId: next.id, partition, ...image }
-    }
-  }
-}
-
-/** Yields the records that change the published file settings of a broker from `old` to `next`. */
-export function* brokerFileDifference(
-  brokerId: number,
-  old: ConfigEntries | undefined,
-  next: ConfigEntries | undefined
-): Generator<BrokerFileRecord> {
-  for (const change of changedEntries(old, next)) yield { kind: 'brokerFile', brokerId, ...change }
-}
-
-/** Yields the records that change the settings of a topic, a broker or the cluster from `old` to `next`. */
-export function* configDifference(
-  scope: ConfigRecord['scope'],
-  name: string,
-  old: ConfigEntries | undefined,
-  next: ConfigEntries | undefined
-): Generator<ConfigRecord> {
-  for (const change of changedEntries(old, next)) yield { kind: 'config', scope, name, ...change }
-}
-
-/** Yields the records that change the settings of a group from `old` to `next`. */
-export function* groupConfigDifference(
-  group: string,
-  old: ConfigEntries | undefined,
-  next: ConfigEntries | undefined
-): Generator<GroupConfigRecord> {
-  for (const change of changedEntries(old, next)) yield { kind: 'groupConfig', group, ...change }
-}
-
-function* quotaDifference(
-  entity: string,
-  old: ConfigEntries | undefined,
-  next: ConfigEntries | undefined
-): Generator<MetadataRecord> {
-  for (const change of changedEntries(old, next)) yield { kind: 'quota', entity, ...change }
-}
-
-function* changedEntries(
-  old: ConfigEntries = NO_CONFIGS,
-  next: ConfigEntries = NO_CONFIGS
-): Generator<{ readonly key: string; readonly value: string | null }> {
-  for (const key of old.keys()) if (!next.has(key)) yield { key, value: null }
-  for (const [key, value] of next) if (old.get(key) !== value) yield { key, value }
-}
-
-function* userDifference(
-  user: string,
-  old: UserCredentials = NO_CREDENTIALS,
-  next: UserCredentials = NO_CREDENTIALS
-): Generator<MetadataRecord> {
-  for (const mechanism of old.keys()) if (!next.has(mechanism)) yield { kind: 'removeCredential', user, mechanism }
-  for (const [mechanism, credential] of next) {
-    const before = old.get(mechanism)
-    if (before === undefined || !sameFields(before, credential)) {
-      yield { kind: 'credential', user, mechanism, ...credential }
-    }
-  }
-}
-
-function sameFields<T extends object>(a: T, b: T): boolean {
-  return (Object.keys({ ...a, ...b }) as (keyof T)[]).every((key) => a[key] === b[key])
 }

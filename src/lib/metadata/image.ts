@@ -323,7 +323,7 @@ function liveRecords(image: MetadataImage): MetadataRecord[] {
   return records
 }
 
-export function brokerRecords(broker: BrokerImage): MetadataRecord[] {
+function brokerRecords(broker: BrokerImage): MetadataRecord[] {
   const {
     id: brokerId,
     epoch: brokerEpoch,
@@ -351,7 +351,7 @@ export function brokerRecords(broker: BrokerImage): MetadataRecord[] {
   return records
 }
 
-export function topicRecords(topic: TopicImage): MetadataRecord[] {
+function topicRecords(topic: TopicImage): MetadataRecord[] {
   const records: MetadataRecord[] = [{ kind: 'topic', topicId: topic.id, name: topic.name }]
   topic.partitions.forEach((image, partition) => {
     records.push({ kind: 'partition', topicId: topic.id, partition, ...image })
@@ -385,6 +385,6 @@ function sorted<K, V>(map: ReadonlyMap<K, V>, order: (a: K, b: K) => number): [K
   return [...map].sort(([a], [b]) => order(a, b))
 }
 
-export function clusterIdRecord({ clusterId, clusterUuid }: MetadataImage): MetadataRecord {
+function clusterIdRecord({ clusterId, clusterUuid }: MetadataImage): MetadataRecord {
   return { kind: 'clusterId', clusterId, ...(clusterUuid !== undefined && { clusterUuid }) }
 }

@@ -1,6 +1,6 @@
 // Determines which local replicas a broker must delete, stop, lead, follow or update after a metadata change.
 
-import type { MetadataDelta } from './delta.ts'
+import type { MetadataChanges } from './changes.ts'
 import type { MetadataImage, TopicImage } from './image.ts'
 import type { PartitionImage } from './records.ts'
 
@@ -30,7 +30,7 @@ const ORDER: readonly LocalChangeKind[] = ['delete', 'stop', 'lead', 'follow', '
  */
 export function localChanges(
   brokerId: number,
-  delta: MetadataDelta,
+  delta: MetadataChanges,
   previous: MetadataImage,
   next: MetadataImage
 ): readonly LocalChange[] {

@@ -26,12 +26,6 @@ export function* moveQueueRecords(queue: MoveQueue): Generator<MetadataRecord> {
   for (const move of queue.values()) yield { kind: 'queueMove', ...move }
 }
 
-/** Returns the records that replace the queue `base` with `next`. Replacing all moves preserves the order of `next`. */
-export function* moveQueueDifference(base: MoveQueue, next: MoveQueue): Generator<MetadataRecord> {
-  for (const { topicId, partition } of base.values()) yield { kind: 'cancelQueuedMove', topicId, partition }
-  yield* moveQueueRecords(next)
-}
-
 /** The changes that one `MetadataDelta` makes to the queue. The queue is copied on the first change. */
 export class MoveQueueDraft {
   readonly #base: MoveQueue

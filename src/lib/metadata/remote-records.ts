@@ -23,16 +23,6 @@ export function* remoteRecords({ archives, heads, purgedTiers }: RemoteImage): G
   }
 }
 
-/** Yields the records that change `base` into `next`. */
-export function* remoteDifference(base: RemoteImage, next: RemoteImage): Generator<RemoteRecord> {
-  // Only a rollback of the metadata removes an archive. It must not stay current.
-  for (const archive of base.archives.values()) {
-    if (!next.archives.has(archive.id)) yield { kind: 'archive', ...archive, state: 'rolled-back' }
-  }
-  for (const topicId of [...base.heads.keys(), ...base.purgedTiers.keys()]) yield { kind: 'removeTier', topicId }
-  yield* remoteRecords(next)
-}
-
 /** The `RemoteImage` of a `MetadataDelta`. Each map is copied at most once, when it first changes. */
 export class RemoteDraft {
   readonly #base: RemoteImage

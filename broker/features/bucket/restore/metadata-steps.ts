@@ -7,7 +7,7 @@ import { valuesFromBrokers } from '../../../../src/lib/config/deletion-settings.
 import { BROKER_KEYS, lookup } from '../../../../src/lib/config/keys.ts'
 import { encodeJoined } from '../../../../src/lib/metadata/codec.ts'
 import { internalFlag, isInternalTopic } from '../../../../src/lib/metadata/coordinator-topic.ts'
-import { configDifference, groupConfigDifference } from '../../../../src/lib/metadata/delta.ts'
+import { configDifference, groupConfigDifference } from '../../../../src/lib/metadata/config-difference.ts'
 import { isFiltered } from '../../../../src/lib/metadata/filtered-topics.ts'
 import type { MetadataImage } from '../../../../src/lib/metadata/image.ts'
 import { mirrorRecords } from '../../../../src/lib/metadata/mirror-records.ts'

@@ -3,7 +3,6 @@
 import { expect } from 'chai'
 
 import { recoveredImage } from '../../../../controller/state/recovered-metadata.ts'
-import { MetadataDelta } from '../../../../src/lib/metadata/delta.ts'
 import { imageHash } from '../../../../src/lib/metadata/image.ts'
 import { RECOVERY_GAP } from '../../../../src/lib/metadata/recovered-partition.ts'
 import { decodeSnapshot, encodeSnapshot } from '../../../../src/lib/metadata/snapshot.ts'
@@ -50,11 +49,11 @@ describe('first leader epoch', () => {
   it('is 0 again after 10,000 later deletions', () => {
     createAndDelete('renewed', 'oldest', 'second')
     createAndDelete('renewed')
-    const before = cluster.image
     createAndDelete(...Array.from({ length: 9_998 }, (_, index) => `t${index}`))
+    const names = [...cluster.image.deletedTopicNames]
     loadFromSnapshot()
-    expect([...MetadataDelta.between(before, cluster.image).apply(cluster.image.offset).deletedTopicNames])
-      .to.deep.equal([...cluster.image.deletedTopicNames])
+    expect([...cluster.image.deletedTopicNames])
+      .to.deep.equal(names)
       .and.have.length(10_000)
     expect(['oldest', 'second', 'renewed'].map((name) => create(name) === 0)).to.deep.equal([true, false, false])
   })

@@ -10,7 +10,6 @@ import { recoveredImage } from '../../../../controller/state/recovered-metadata.
 import { noop } from '../../../../src/lib/base/async.ts'
 import { aclKey } from '../../../../src/lib/metadata/acl.ts'
 import { decodeRecord, encodeJoined, encodeRecord } from '../../../../src/lib/metadata/codec.ts'
-import { MetadataDelta } from '../../../../src/lib/metadata/delta.ts'
 import { EMPTY_IMAGE, recordsOf } from '../../../../src/lib/metadata/image.ts'
 import { checkMirrorConnection } from '../../../../src/lib/metadata/mirror-checks.ts'
 import { matchesFilter } from '../../../../src/lib/metadata/mirror-filter.ts'
@@ -283,11 +282,7 @@ describe('the manager of a mirror', () => {
     sync(acls.slice(0, 2), [])
     const { image } = cluster
     const loaded = imageAfter(EMPTY_IMAGE, recordsOf(image))
-    for (const { mirrors, orphanedAcls } of [
-      image,
-      loaded,
-      MetadataDelta.between(orphaned, image).apply(image.offset)
-    ]) {
+    for (const { mirrors, orphanedAcls } of [image, loaded]) {
       expect([[...mirrors.get('m')!.copiedAcls], [...orphanedAcls!]]).to.deep.equal([
         [aclKey(acls[0]!)],
         [aclKey(acls[2]!)]

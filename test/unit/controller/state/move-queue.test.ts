@@ -2,7 +2,6 @@
 
 import { expect } from 'chai'
 
-import { MetadataDelta } from '../../../../src/lib/metadata/delta.ts'
 import { imageHash } from '../../../../src/lib/metadata/image.ts'
 import { isReassigning } from '../../../../src/lib/metadata/reassignment.ts'
 import { decodeSnapshot, encodeSnapshot } from '../../../../src/lib/metadata/snapshot.ts'
@@ -111,19 +110,14 @@ describe('the queue of moves', () => {
     expect(queued(cluster)).to.deep.equal([])
   })
 
-  it('keeps its order in a snapshot, and in the difference between two images', () => {
+  it('keeps its order in a snapshot', () => {
     const cluster = start()
     for (const partition of [4, 0, 2]) move(cluster, partition, [3])
-    const before = cluster.image
     move(cluster, 4, [])
     move(cluster, 4, [3])
     const { image } = cluster
-    for (const copy of [
-      decodeSnapshot(encodeSnapshot(image), image.offset),
-      MetadataDelta.between(before, image).apply(image.offset)
-    ]) {
-      expect([...copy.moveQueue.values()].map(({ partition }) => partition)).to.deep.equal([0, 2, 4])
-      expect(imageHash(copy)).to.equal(imageHash(image))
-    }
+    const copy = decodeSnapshot(encodeSnapshot(image), image.offset)
+    expect([...copy.moveQueue.values()].map(({ partition }) => partition)).to.deep.equal([0, 2, 4])
+    expect(imageHash(copy)).to.equal(imageHash(image))
   })
 })

@@ -1,10 +1,14 @@
 // Runs random command sequences. Invariants must hold after each command, and every snapshot must match the state
-// obtained by replaying the log.
+// obtained by replaying the log. A broker that is sent a full image must act as if it had replayed the log.
 
 import { expect } from 'chai'
+import { isDeepStrictEqual } from 'node:util'
 
+import { byNumber } from '../../../../src/lib/base/compare.ts'
+import { changesBetween, type MetadataChanges } from '../../../../src/lib/metadata/changes.ts'
 import { MetadataDelta } from '../../../../src/lib/metadata/delta.ts'
 import { EMPTY_IMAGE, imageHash, recordsOf, type MetadataImage } from '../../../../src/lib/metadata/image.ts'
+import { localChanges } from '../../../../src/lib/metadata/local-changes.ts'
 import { decodeRecord, encodeRecord } from '../../../../src/lib/metadata/codec.ts'
 import { decodeSnapshot, encodeSnapshot } from '../../../../src/lib/metadata/snapshot.ts'
 import type { Goal } from '../../../../controller/planner/cluster-model.ts'
@@ -188,6 +192,64 @@ function checkRemoval(command: Command, image: MetadataImage): void {
   }
 }
 
+/** Like `randomCommand`, but also deletes topics so that they can be undeleted, and undeletes and purges them. */
+function randomCommandOrUndeletion(cluster: StateCluster, random: () => number, step: number): Command {
+  const choice = random()
+  const [live] = cluster.image.topics.values()
+  const [deleted] = cluster.image.deletedTopics.values()
+  if (choice < 0.03 && live !== undefined) {
+    return { kind: 'deleteTopics', names: [live.name], grace: { nowMs: step, graceMs: 500 } }
+  }
+  if (choice < 0.08 && deleted !== undefined) {
+    const { id, name } = deleted.topic
+    return { kind: 'undeleteTopic', name, topicId: id, force: false, partitionsMax: 40, seed: step }
+  }
+  if (choice < 0.09) return { kind: 'purgeExpiredTopics', nowMs: Number.MAX_SAFE_INTEGER }
+  return randomCommand(cluster, random, step)
+}
+
+/** Returns what brokers do after `changes`, without the entries whose value is the same in both images. */
+function effectsOf(changes: MetadataChanges, previous: MetadataImage, next: MetadataImage) {
+  const differs = (read: (image: MetadataImage) => unknown) => !isDeepStrictEqual(read(previous), read(next))
+  const actionsOf = (brokerId: number) =>
+    localChanges(brokerId, changes, previous, next)
+      .filter(({ topicId, partition }) => differs(({ topics }) => topics.get(topicId)?.partitions[partition]))
+      .map(({ kind, topicId, partition }) => `${kind} ${topicId}-${partition} on ${brokerId}`)
+  return {
+    actions: [0, 1, 2, 3, 4].flatMap(actionsOf).sort(),
+    brokers: [...changes.changedBrokers].filter((id) => differs(({ brokers }) => brokers.get(id))).sort(byNumber),
+    configs: [...changes.changedTopicConfigs].filter((id) => differs(({ configs }) => configs.topics.get(id))).sort()
+  }
+}
+
+describe('the changes between two random images', () => {
+  it('have the same effects as the records between them @slow', () => {
+    const seen = new Set<string>()
+    for (let seed = 1; seed <= 10; seed++) {
+      const random = seeded(seed)
+      const cluster = new StateCluster().brokers(0, 1, 2, 3, 4)
+      const images = [cluster.image]
+      for (let step = 1; step <= STEPS; step++) {
+        const command = randomCommandOrUndeletion(cluster, random, step)
+        if (!cluster.try(command).ok || cluster.records.length === 0) continue
+        seen.add(command.kind)
+        const next = decodeSnapshot(encodeSnapshot(cluster.image), cluster.image.offset)
+        for (const previous of [images.at(-1)!, images[Math.floor(random() * images.length)]!]) {
+          const delta = new MetadataDelta(previous)
+          const entries = cluster.log.filter(({ offset }) => offset > previous.offset)
+          for (const record of entries.flatMap(({ records }) => records)) delta.replay(record)
+          const effects = effectsOf(changesBetween(previous, next), previous, next)
+          expect(effects, `seed ${seed}, step ${step}`).to.deep.equal(effectsOf(delta, previous, next))
+          for (const action of effects.actions) seen.add(action.split(' ')[0]!)
+        }
+        images.push(next)
+      }
+    }
+    expect([...seen]).to.include.members(['delete', 'stop', 'lead', 'follow', 'update'])
+    expect([...seen]).to.include.members(['undeleteTopic', 'purgeExpiredTopics', 'alterConfigs', 'unregisterBroker'])
+  })
+})
+
 describe('random commands', () => {
   for (let seed = 1; seed <= 30; seed++) {
     it(`keep the metadata consistent (seed ${seed}) @slow`, () => {
@@ -222,9 +284,6 @@ describe('random commands', () => {
         const loaded = decodeSnapshot(encodeSnapshot(cluster.image), cluster.image.offset)
         expect(imageHash(loaded)).to.equal(imageHash(cluster.image))
         expect(recordsOf(loaded)).to.deep.equal(recordsOf(cluster.image))
-        expect(recordsOf(MetadataDelta.between(before, loaded).apply(loaded.offset))).to.deep.equal(
-          recordsOf(cluster.image)
-        )
       }
       expect(effective, 'commands that changed something').to.be.greaterThan(STEPS / 8)
     })

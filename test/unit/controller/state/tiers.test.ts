@@ -4,7 +4,6 @@ import { expect } from 'chai'
 
 import { explainIneffective } from '../../../../controller/state/ineffective-settings.ts'
 import { recoveredImage } from '../../../../controller/state/recovered-metadata.ts'
-import { MetadataDelta } from '../../../../src/lib/metadata/delta.ts'
 import {
   currentArchive,
   NO_TIER,
@@ -106,13 +105,11 @@ describe('the head of a tier', () => {
     expect(cluster.set(ENABLE) + commit(4, {})).to.equal('')
   })
 
-  it('survives a snapshot and a restart of the feed', () => {
+  it('survives a snapshot', () => {
     const cluster = new TierCluster().tiered()
-    const before = cluster.image
     cluster.commit(NEXT)
     const after = recoveredImage(cluster.image, 1_000)
     expect(decodeSnapshot(encodeSnapshot(after), 1_000).remote).to.deep.equal(after.remote)
-    expect(MetadataDelta.between(before, after).apply(1_000).remote).to.deep.equal(after.remote)
   })
 
   it('continues in a new archive, above every lost sequence, after a recovery', () => {
