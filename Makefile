@@ -24,30 +24,6 @@ PARALLEL_MOCHA = $(MOCHA) --parallel --jobs $(TEST_JOBS)
 # The tests that SHORT=1 runs on the other Node versions: those that depend on native code or on V8's behavior.
 SLICE := $(foreach dir,src/lib/base src/lib/records src/lib/rpc controller/raft broker/log,'dist/test/unit/$(dir)/**/*.test.js')
 
-# These flags must match the loader options in src/lib/rpc/protos.ts, so that the types describe the decoded messages.
-PROTO_FLAGS := --longs=Number --enums=Number --defaults --oneofs --grpcLib=@grpc/grpc-js
-PROTO_SOURCES := $(wildcard src/proto/weir/v1/*.proto src/proto/weir/v1/internal/*.proto)
-# common.proto is included through imports. Listing it here would generate unused declarations, which tsc rejects.
-PROTO_GEN := node_modules/.bin/proto-loader-gen-types \
-	$(filter-out %/common.proto,$(PROTO_SOURCES:src/proto/%=%)) --includeDirs=src/proto \
-	--importFileExtension=.ts $(PROTO_FLAGS)
-GENERATED := src/lib/rpc/generated
-# Exports a `Message` type (src/lib/rpc/message.ts) per message and enum. `Record` is renamed: TypeScript has its own.
-PROTO_MESSAGES = { echo "import type { Message } from '../message.ts'"; \
-	grep -hoE '^export (interface|type) [A-Za-z]+__Output' $(1)/weir/v1/*.ts \
-	| sed -E "s/.* (.*)__Output/export type \1 = Message<import('.\/weir\/v1\/\1.ts').\1__Output>/; s/type Record =/type WireRecord =/"; \
-	} > $(1)/messages.ts
-# Writes the flat copies, which have the import paths of release 0.4. They omit the Go and Java options, which would
-# rename the packages and classes of existing clients. The sources are outside proto/, because Maven, Gradle and buf
-# compile it recursively and would find every name twice.
-PROTO_FLAT = for source in $(PROTO_SOURCES); do \
-	{ printf '// Generated from %s for builds that use flat import paths. Do not edit.\n\n' "$${source\#src/proto/}"; \
-	sed -E '/^option (go|java)_/d; s|^import "weir/v1/(internal/)?|import "|' "$$source" | cat -s; \
-	} > $(1)/$$(basename "$$source"); done; \
-	cp -R src/proto/go-plugins $(1)
-# The files in proto/ that are written by hand, or by `buf generate`.
-PROTO_NOT_COPIED := README.md buf.gen.yaml weirv1 go.mod go.sum
-
 # The additional Node versions to test on. Their binaries are installed as npm packages.
 NODES := 24.22.3 26.12.1
 NODE_PACKAGE = node-$(shell node -p 'process.platform + "-" + process.arch')
@@ -66,7 +42,7 @@ DRILLS := kill-leader kill-follower kill-controller kill-leader-and-controller p
 TRIALS ?= 3
 WEIR := node dist/src/cli/main.js
 
-.PHONY: build test test-slow test-sample release-check e2e lint verify fix proto proto-check proto-breaking proto-builds demo bench bench-kafka bench-mirror profile cluster fuzz clean test-nodes drill-smoke interop \
+.PHONY: build test test-slow test-sample release-check e2e lint verify fix rpc-types proto proto-check proto-breaking proto-builds demo bench bench-kafka bench-mirror profile cluster fuzz clean test-nodes drill-smoke interop \
 	interop-mirrors bad-network pack pack-test pack-test-all test-examples kafka-messages kafka-responses differential sim sim-shrink sim-raft sim-traffic mutants compat-sample docs \
 	drill-upgrade drill-disk-fault test-buckets test-console test-deploy test-kubernetes test-platforms test-memory test-core help coverage soak bench-tiering bench-schemas bench-grpc bench-clients schema-verdicts schema-contracts
 
@@ -131,7 +107,7 @@ e2e: build
 	@$(MOCHA) 'dist/test/system/e2e/**/*.test.js'
 
 # Checks formatting, lint rules and import rules.
-lint: node_modules/.package-lock.json
+lint: rpc-types
 	node_modules/.bin/biome format
 	node_modules/.bin/tsc -p deploy/helm
 	node_modules/.bin/oxlint $(SOURCE_DIRS) deploy/helm
@@ -141,27 +117,21 @@ lint: node_modules/.package-lock.json
 verify: build lint proto-check test test-slow
 
 # Applies the linter's and the formatter's fixes to the sources.
-fix: node_modules/.package-lock.json
+fix: rpc-types
 	node_modules/.bin/oxlint --fix $(SOURCE_DIRS) deploy/helm
 	node_modules/.bin/biome format --write
 
-# Generates the TypeScript types and the flat copies (proto/*.proto and proto/go-plugins) from src/proto.
-proto: node_modules/.package-lock.json
-	rm -rf $(GENERATED) proto/*.proto proto/go-plugins
-	@$(call PROTO_FLAT,proto)
-	$(PROTO_GEN) --outDir=$(GENERATED)
-	$(call PROTO_MESSAGES,$(GENERATED))
+# Generates the TypeScript types of the gRPC protocol, unless they are current. `make build` does this too.
+rpc-types: node_modules/.package-lock.json
+	@node src/tools/rpc-types.mjs
 
-# Checks that the generated types and the flat copies match src/proto/weir.
-proto-check: node_modules/.package-lock.json
-	@rm -rf .cache/generated .cache/flat-protos && mkdir -p .cache/flat-protos
-	@$(call PROTO_FLAT,.cache/flat-protos)
-	@diff $(PROTO_NOT_COPIED:%=-x %) -x go-plugins proto .cache/flat-protos && diff proto/go-plugins .cache/flat-protos/go-plugins \
-		|| { echo 'the flat copies do not match src/proto: edit only src/proto, and run `make proto`'; exit 1; }
-	@$(PROTO_GEN) --outDir=.cache/generated
-	@$(call PROTO_MESSAGES,.cache/generated)
-	@diff -r $(GENERATED) .cache/generated \
-		|| { echo '$(GENERATED) does not match src/proto: run `make proto`'; exit 1; }
+# Generates the TypeScript types and the flat copies (proto/*.proto and proto/go-plugins) from src/proto.
+proto: rpc-types
+	@node src/tools/flat-protos.mjs
+
+# Checks that the flat copies match src/proto.
+proto-check:
+	@node src/tools/flat-protos.mjs --check
 
 $(BUF):
 	npm install --prefix .cache/buf-$(BUF_VERSION) --no-save --no-package-lock --no-audit --no-fund @bufbuild/buf@$(BUF_VERSION)

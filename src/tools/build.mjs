@@ -46,6 +46,7 @@ function removeStaleOutput(dir) {
 
 /** @param {boolean} hasCommonJs */
 function build(hasCommonJs) {
+  runScript('src/tools/rpc-types.mjs')
   runScript('node_modules/typescript/bin/tsc')
   for (const dir of SOURCE_DIRS) removeStaleOutput(dir)
   for (const file of EXECUTABLES) chmodSync(file, 0o755)

@@ -1,8 +1,0 @@
-// Original file: src/proto/weir/v1/queues.proto
-
-
-export interface DeleteQueueResponse {
-}
-
-export interface DeleteQueueResponse__Output {
-}

@@ -1,8 +1,0 @@
-// Original file: src/proto/weir/v1/queues.proto
-
-
-export interface ListQueuesRequest {
-}
-
-export interface ListQueuesRequest__Output {
-}

@@ -1,8 +1,0 @@
-// Original file: src/proto/weir/v1/backups.proto
-
-
-export interface ProbeBucketRequest {
-}
-
-export interface ProbeBucketRequest__Output {
-}
