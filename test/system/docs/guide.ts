@@ -21,7 +21,7 @@ type Procedure = (cluster: OperatedCluster, step: Step) => Promise<void>
 
 function commandsIn(text: string): string[] {
   return [...text.matchAll(COMMANDS)]
-    .filter(([match]) => !match.trimStart().startsWith('```json'))
+    .filter(([match]) => !/^ *```(json|text)/.test(match))
     .flatMap(({ groups }) => groups!['inline'] ?? groups!['block']!.replaceAll('\\\n', '').trim().split('\n'))
     .map((command) => command.replace(/ # .*/, '').replaceAll(/\s+/g, ' ').trim())
 }

@@ -17,7 +17,10 @@ const WEIR = `weir() { ${shellWord(process.execPath)} ${shellWord(builtPath('src
 /** Matches the example paths and hosts of the manual, which a test must never use. */
 const EXAMPLE = /\/(etc|var\/lib|var\/backups)\/weir|controller-\d:/
 
-export type ClusterShape = Pick<LocalClusterOptions, 'brokers' | 'controllers' | 'schemaRegistry' | 'secure'>
+export type ClusterShape = Pick<
+  LocalClusterOptions,
+  'brokerConfig' | 'brokers' | 'bucket' | 'controllers' | 'schemaRegistry' | 'secure'
+>
 /** Maps the paths and addresses of an example to those of the test. */
 export type Replacements = Readonly<Record<string, string>>
 

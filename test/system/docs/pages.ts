@@ -21,6 +21,11 @@ export function pages(): readonly string[] {
   ]
 }
 
+/** Returns the paths of the guides, which are the pages directly in docs/. */
+export function guides(): readonly string[] {
+  return pages().filter((page) => posix.dirname(page) === 'docs')
+}
+
 export function read(page: string): string {
   return readFileSync(repoPath(page), 'utf8')
 }
