@@ -5,9 +5,9 @@ import type { Mutant, SourceEdit } from './mutant.ts'
 const MEMBER = 'broker/features/records/subscribe/subscriber-member.ts'
 
 const LEAVE_AT_ONCE: SourceEdit = {
-  file: 'broker/server.ts',
-  find: "listeners.records.handOver(drained, config['drain.timeout.ms'])",
-  replace: 'undefined'
+  file: 'broker/features/records/feature.ts',
+  find: 'duringDrain: (drained, timeoutMs) => subscriptions.handOver(drained, timeoutMs),',
+  replace: ''
 }
 const NO_PACING: SourceEdit = {
   file: 'broker/features/records/subscribe/ack-window.ts',
