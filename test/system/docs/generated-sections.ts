@@ -3,6 +3,7 @@
 import { status as grpcStatus } from '@grpc/grpc-js'
 import protobuf from 'protobufjs'
 
+import { ACTIONS, type Action } from '../../../src/lib/access/actions.ts'
 import { errorName, ErrorCode, isRetriable, type ErrorName } from '../../../src/lib/base/error-code.ts'
 import { CLIENT_TABLES } from '../../../src/lib/base/memory/table-budget.ts'
 import { ADMIN_KEYS } from '../../../src/lib/config/admin-keys.ts'
@@ -34,7 +35,7 @@ import { commands, globalOptions } from './command-line.ts'
 import { comparisonTables, headlineTable } from './figures.ts'
 import { codesOfAlert, FINDING_SECTIONS } from './finding-tables.ts'
 import { code, table } from './markdown.ts'
-import { PERMISSIONS } from '../../support/permission-table.ts'
+import { CONDITIONAL_PERMISSIONS, PERMISSIONS } from '../../support/permission-table.ts'
 
 /** The generator of each section, keyed by the name in its `generated:` marker. Links are relative to docs/. */
 export const GENERATED_SECTIONS: Readonly<Record<string, () => string>> = {
@@ -69,6 +70,7 @@ export const GENERATED_SECTIONS: Readonly<Record<string, () => string>> = {
   'kafka-comparison': comparisonTables,
   errors: errors,
   permissions: permissions,
+  'conditional-permissions': conditionalPermissions,
   metrics: () => metricsTable([...NODE_METRICS, ...METRICS]),
   'cluster-metrics': () => metricsTable(ACTIVE_CONTROLLER_METRICS),
   'broker-metrics': () => metricsTable(BROKER_METRICS),
@@ -193,18 +195,30 @@ const ADDITIONAL_PERMISSIONS = {
 /** Returns the command-line spelling of an ACL operation or resource type. */
 const nameOf = (name: string) => name.toLowerCase().replaceAll('_', '-')
 
+const permissionName = ({ operation, resource }: Action) => `${nameOf(operation)} ${nameOf(resource)}`
+
 function permissions(): string {
   return table(
     ['Required permission', 'Kafka requests', 'gRPC methods'],
-    PERMISSIONS.map(({ also, operation, requests, resource }) => {
+    PERMISSIONS.map(({ requests, ...action }) => {
       const kafkaRequests = requests.filter((name) => !name.includes('/'))
       const grpcMethods = requests.filter((name) => name.includes('/')).map((name) => name.replace('/', '.'))
-      const needed = [
-        `${nameOf(operation)} ${nameOf(resource)}`,
-        ...(also ?? []).map((name) => ADDITIONAL_PERMISSIONS[name])
-      ].join(', ')
+      const needed = [permissionName(action), ...(action.also ?? []).map((name) => ADDITIONAL_PERMISSIONS[name])].join(
+        ', '
+      )
       return [needed, kafkaRequests.join(', '), grpcMethods.join(', ')]
     })
+  )
+}
+
+function conditionalPermissions(): string {
+  return table(
+    ['Request', 'Condition', 'Required permission'],
+    CONDITIONAL_PERMISSIONS.map(({ actions, condition, isInstead, requests }) => [
+      requests.map((name) => name.replace('/', '.')).join(', '),
+      condition,
+      `${isInstead === true ? 'Only' : 'Also'} ${actions.map((name) => permissionName(ACTIONS[name])).join(', ')}`
+    ])
   )
 }
 

@@ -424,14 +424,14 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
   },
   {
     here:
-      'By default, a broker accepts 1,000 connections, and 500 per IP address. The limits are ' +
-      '[configurable](reference/settings.md#brokers), and are reduced if the [open file ' +
-      'limit](troubleshooting.md#too-many-open-files) is low',
+      'A broker accepts at most [`max.connections`](reference/settings.md#brokers) (100,000) connections, and fewer ' +
+      'if its [open file limit](troubleshooting.md#too-many-open-files) is low. By default, it also accepts at most ' +
+      'one per 32 KiB of its memory budget',
     kafka: 'No limit by default',
     why: 'A broker bounds all of its resource use',
     cost:
-      'Additional connections are closed immediately. All clients behind the same proxy or NAT share the limit of ' +
-      '500'
+      'Additional connections are closed immediately. All clients behind the same proxy or NAT share ' +
+      '`max.connections.per.ip`'
   },
   {
     here:
