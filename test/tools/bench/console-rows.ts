@@ -15,7 +15,7 @@ import { median } from '../../support/numbers.ts'
 import { countFromEnvironment } from './environment.ts'
 import { pidsOf, type Harness } from './harness.ts'
 import type { Measurement } from './measurement.ts'
-import { childrenOf, idleCpuPercent } from './process-usage.ts'
+import { childrenOf, idleCpuPercent, rssMib } from './process-usage.ts'
 
 const SEARCHED_BYTES = 1e9
 const RECORDS_PER_FLUSH = 10_000
@@ -49,6 +49,15 @@ async function consoleOf(harness: Harness): Promise<ConsoleClient> {
   const client = new ConsoleClient(`http://${(await harness.cluster()).brokers[0]!.http}/console/`)
   await client.get('session')
   return client
+}
+
+export async function consoleMemoryRow(harness: Harness): Promise<Measurement[]> {
+  const client = await consoleOf(harness)
+  await client.get('topics')
+  // The console is the only child process of a broker that has served no schemas.
+  const [pid] = childrenOf((await harness.cluster()).brokers[0]!.pid)
+  const value = pid === undefined ? undefined : rssMib(pid)
+  return [{ figure: 'RSS of the console process after its first requests', key: 'rss', value, unit: 'MiB' }]
 }
 
 /** Writes JSON values of about 1 KiB, whose `id` is the last field. Resolves with the id of the last one. */

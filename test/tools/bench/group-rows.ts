@@ -7,13 +7,14 @@ import { writeConsumerAssignment, writeConsumerSubscription } from '../../../src
 import { consumerGroupHeartbeat, joinGroup, syncGroup } from '../../../src/lib/kafka/messages/group-messages.ts'
 import type { KafkaClient } from '../../support/kafka-client.ts'
 import type { Measurement } from './measurement.ts'
+import { reduced } from './peers/kafka/options.ts'
 import { commitFirst, ManyGroups, OFFSETS_PARTITIONS, measureFailoverMs } from './many-groups.ts'
 import { rssMib } from './process-usage.ts'
 import type { Harness } from './harness.ts'
 
-const GROUPS = 10_000
+const GROUPS = reduced(10_000)
 /** The number of groups created before the memory baseline is taken, to exclude the one-time growth of a new broker. */
-const EARLIER_GROUPS = 1_000
+const EARLIER_GROUPS = reduced(1_000)
 const PARTITIONS = 12
 const TOPIC = 'groups'
 const SETTLE_MS = 3_000
@@ -52,6 +53,7 @@ export async function groupsRow(harness: Harness): Promise<Measurement[]> {
     return [
       {
         figure: `${GROUPS} single-member groups (half classic, half consumer protocol): largest broker memory increase`,
+        key: 'rss',
         value: Math.max(...more),
         unit: 'MiB',
         aim: { most: 100 }

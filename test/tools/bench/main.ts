@@ -3,7 +3,8 @@
 //
 // BENCH=row,row selects rows. TRIALS=n sets the trials per drill (default 5). SOAK=seconds sets the length of the soak
 // run (default 20). BENCH_NICE=-10 raises the priority of the measured processes. `--format json` prints JSON.
-// JOBS_PERCENT=5 shortens `queue-delay`, `queue-order` and `bullmq` for a quick check.
+// JOBS_PERCENT=5 shortens `queue-delay`, `queue-order` and `bullmq` for a quick check. STORE=1 stores the results that
+// the manual publishes. README.md describes the methods.
 
 import { mkdtempSync, rmSync } from 'node:fs'
 import { cpus, tmpdir } from 'node:os'
@@ -15,8 +16,8 @@ import { backlogRow } from './backlog-rows.ts'
 import { balanceRow } from './balance-rows.ts'
 import { compactionRow } from './compaction-rows.ts'
 import { consolePagesRow } from './console-page-rows.ts'
-import { consoleCpuRow, consoleSearchRow, openConsoleRow } from './console-rows.ts'
-import { killControllerRow, killFollowerRow, killLeaderRow, pauseLeaderRow } from './drill-rows.ts'
+import { consoleCpuRow, consoleMemoryRow, consoleSearchRow, openConsoleRow } from './console-rows.ts'
+import { killControllerRow, queueDrillRow, stallRow } from './drill-rows.ts'
 import { countFromEnvironment } from './environment.ts'
 import { groupsRow } from './group-rows.ts'
 import { delayRow, orderRow } from './job-rows.ts'
@@ -29,6 +30,7 @@ import { bullMqRow } from './worker-rows.ts'
 import { authenticationRow, securityRow } from './security-rows.ts'
 import { growthRow, largeLogRow } from './size-rows.ts'
 import { slowDiskRow } from './slow-disk-rows.ts'
+import { storeRun, toRunResult } from './stored-runs.ts'
 import { Harness, type HardwareLimits } from './harness.ts'
 import { idleRow, inProcessRow, startRow } from './start-rows.ts'
 
@@ -52,10 +54,15 @@ const ROWS: Readonly<Record<string, Row>> = {
   partitions: partitionsRow,
   processes: processesRow,
   compaction: compactionRow,
-  'kill-leader': killLeaderRow,
-  'kill-follower': killFollowerRow,
+  'kill-leader': stallRow('kill-leader', { p50: 300, p99: 800 }),
+  'kill-follower': stallRow('kill-follower', { p50: 300, p99: 800 }),
   'kill-controller': killControllerRow,
-  'pause-leader': pauseLeaderRow,
+  'pause-leader': stallRow('pause-leader', { p50: 1_000, p99: 1_800 }),
+  'isolate-leader': stallRow('isolate-leader'),
+  'kill-coordinator': stallRow('kill-coordinator'),
+  'group-churn': stallRow('group-churn'),
+  transactions: stallRow('transactions'),
+  queue: queueDrillRow,
   balance: balanceRow,
   groups: groupsRow,
   'queue-backlog': backlogRow,
@@ -64,6 +71,7 @@ const ROWS: Readonly<Record<string, Row>> = {
   bullmq: bullMqRow,
   security: securityRow,
   logins: (harness) => authenticationRow(harness, mainFile),
+  'console-memory': consoleMemoryRow,
   'console-open': openConsoleRow,
   'console-cpu': consoleCpuRow,
   'console-search': consoleSearchRow,
@@ -82,12 +90,17 @@ const ON_REQUEST = new Set([
   'bullmq',
   'console-cpu',
   'console-pages',
+  'group-churn',
   'growth',
+  'isolate-leader',
+  'kill-coordinator',
   'large-log',
   'processes',
+  'queue',
   'queue-delay',
   'queue-order',
-  'slow-disk'
+  'slow-disk',
+  'transactions'
 ])
 
 async function limitsRow(harness: Harness): Promise<Measurement[]> {
@@ -159,7 +172,9 @@ async function main(args: readonly string[]): Promise<void> {
 async function measured(harness: Harness, row: string): Promise<RowMeasurement[]> {
   process.stderr.write(`${row} …\n`)
   try {
-    return (await ROWS[row]!(harness)).map((line) => ({ row, ...line }))
+    const lines = await ROWS[row]!(harness)
+    storeRun(row, toRunResult(lines))
+    return lines.map((line) => ({ row, ...line }))
   } catch (error) {
     process.exitCode = 1
     const note = error instanceof Error ? `${error.name}: ${error.message}` : String(error)

@@ -14,6 +14,12 @@ export interface Measurement {
   /** The CPU that other programs used during the measurement, as a percentage of all cores. */
   readonly otherLoad?: number
   readonly note?: string
+  /** The name under which the value is stored for publication. It is unique within its benchmark. */
+  readonly key?: string
+  /** The number of rounds or trials behind the value. Default: 1. */
+  readonly rounds?: number
+  /** A sentence that is published with the benchmark's values. */
+  readonly remark?: string
 }
 
 export interface RowMeasurement extends Measurement {

@@ -16,8 +16,9 @@ import { median } from '../../support/numbers.ts'
 import { countFromEnvironment, setPriority } from './environment.ts'
 import type { Harness } from './harness.ts'
 import type { Measurement } from './measurement.ts'
+import { reduced } from './peers/kafka/options.ts'
 
-const WARM_UP_MS = 3_000
+const WARM_UP_MS = reduced(3_000)
 
 /** Small prebuilt batches cost the broker much more than the client, and without fsync the disk is not the limit. */
 const LOAD: Load = {
@@ -26,7 +27,7 @@ const LOAD: Load = {
   replicationFactor: 1,
   flushMode: 'replicated',
   records: Infinity,
-  durationMs: 7_000,
+  durationMs: reduced(7_000),
   recordBytes: 16,
   batchBytes: 2_048,
   acks: 'all',
@@ -63,6 +64,8 @@ function linesOf(what: string, reports: readonly ProduceReport[]): Measurement[]
     )
   return [
     {
+      key: what,
+      rounds: reports.length,
       figure: `${what}: produce ${LOAD.recordBytes} B, ${LOAD.partitions} partitions, RF 1, ${LOAD.flushMode}`,
       value: median(reports.map(({ recordsPerSecond }) => recordsPerSecond)),
       unit: 'records/s'

@@ -13,14 +13,16 @@ import { KafkaClient } from '../../support/kafka-client.ts'
 import { median } from '../../support/numbers.ts'
 import type { Measurement } from './measurement.ts'
 import { dropPageCache } from './load-rows.ts'
+import { reduced } from './peers/kafka/options.ts'
 import { idleCpuPercent, rssMib } from './process-usage.ts'
 import { pidsOf, startAll, stopAll, type Harness } from './harness.ts'
 
 const PARTITIONS = [10_000, 30_000, 100_000]
-const TOPIC_PARTITIONS = 2_000
+const TOPIC_PARTITIONS = reduced(2_000)
 const TIMEOUT_MS = 300_000
 /** The time allowed for background writes to finish. It is longer than the checkpoint interval. */
-const REST_MS = 12_000
+const REST_MS = reduced(12_000)
+const IDLE_MS = 15_000
 const GIGABYTES = [1, 10, 40]
 /**
  * The record size. It is large enough that each record gets its own batch and index entry, and is close to the default
@@ -68,7 +70,9 @@ export function growthRow({ options }: Harness): Promise<Measurement[]> {
     }
     let created = 0
     for (const count of PARTITIONS) {
-      const added = Array.from({ length: count / TOPIC_PARTITIONS }, (_, at) => `many-${at}`).slice(topics.length)
+      const added = Array.from({ length: reduced(count) / TOPIC_PARTITIONS }, (_, at) => `many-${at}`).slice(
+        topics.length
+      )
       // Create all topics before producing any records. Otherwise, the measured creation time would include the time
       // that the broker spends writing checkpoints for those records.
       created += await seconds(async () => {
@@ -86,18 +90,24 @@ export function growthRow({ options }: Harness): Promise<Measurement[]> {
       }
       await sleep(REST_MS)
       lines.push(
-        { figure: `${count.toLocaleString('en-US')} partitions on one broker: created`, value: created, unit: 's' },
-        { figure: '  restart after a clean stop', value: await restart('SIGTERM'), unit: 's' },
-        { figure: '  restart after SIGKILL', value: await restart('SIGKILL'), unit: 's' }
+        {
+          figure: `${count.toLocaleString('en-US')} partitions on one broker: created`,
+          key: `create ${count}`,
+          value: created,
+          unit: 's'
+        },
+        { figure: '  restart after a clean stop', key: `restart ${count}`, value: await restart('SIGTERM'), unit: 's' },
+        { figure: '  restart after SIGKILL', key: `recover ${count}`, value: await restart('SIGKILL'), unit: 's' }
       )
       await sleep(REST_MS)
       lines.push(
         {
           figure: '  idle CPU, including the scrub',
-          value: await idleCpuPercent(pidsOf(cluster)),
+          key: `cpu ${count}`,
+          value: await idleCpuPercent(pidsOf(cluster), reduced(IDLE_MS)),
           unit: '% of a core'
         },
-        { figure: '  RSS of the broker', value: rssMib(cluster.brokers[0]!.pid), unit: 'MiB' }
+        { figure: '  RSS of the broker', key: `rss ${count}`, value: rssMib(cluster.brokers[0]!.pid), unit: 'MiB' }
       )
     }
     return lines

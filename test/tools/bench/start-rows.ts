@@ -131,12 +131,14 @@ export async function idleRow(harness: Harness): Promise<Measurement[]> {
   return [
     {
       figure: 'RSS of an idle broker (largest)',
+      key: 'broker',
       value: most(cluster.brokers),
       unit: 'MiB',
       aim: { most: 120 }
     },
     {
       figure: 'RSS of an idle controller (largest)',
+      key: 'controller',
       value: most(cluster.controllers),
       unit: 'MiB',
       aim: { most: 120 }

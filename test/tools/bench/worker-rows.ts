@@ -59,6 +59,8 @@ type StartWorker = (concurrency: number, onDone: () => void) => Promise<{ close(
 
 interface System {
   readonly name: string
+  /** Names the versions of a system other than Weir. */
+  readonly remark?: string
   readonly backlog: number
   readonly start: StartWorker
   /** Resolves when the jobs are durable. `isEager` replaces Weir's default linger time with 0. */
@@ -96,10 +98,13 @@ async function compare(
     for (const [at, system] of systems.entries()) rates[at]!.push(await measure(system))
   }
   const medians = rates.map((some) => some.sort((a, b) => a - b)[ROUNDS >> 1]!)
-  return systems.map(({ name }, at) => {
+  return systems.map(({ name, remark }, at) => {
     const range = `${Math.round(rates[at]![0]!)} to ${Math.round(rates[at]!.at(-1)!)}`
     return {
       figure: `${name}, ${what}`,
+      key: `${name}, ${what}`,
+      rounds: ROUNDS,
+      ...(remark !== undefined && { remark }),
       value: medians[at],
       unit: 'jobs per second',
       ...(at === 1 && aimRatio !== undefined && { aim: { least: aimRatio * medians[0]! } }),
@@ -179,10 +184,13 @@ export async function addJobs(
 
 /** The queue is filled up again before every run. Completed jobs are removed, which is BullMQ's fastest mode. */
 async function startBullMq(cleanups: (() => unknown)[]): Promise<System> {
-  if (versionOf('redis-server', '--version') === undefined) throw new Error('redis-server is not on the PATH')
+  const redisVersion = /v=(\S+)/.exec(versionOf('redis-server', '--version') ?? '')?.[1]
+  if (redisVersion === undefined) throw new Error('redis-server is not on the PATH')
   const installed = await installNode('test/tools/bench/peers/bullmq')
   if ('missing' in installed) throw new Error(installed.missing)
-  const { Queue, Worker } = createRequire(join(installed.directory, 'package.json'))('bullmq') as BullMq
+  const load = createRequire(join(installed.directory, 'package.json'))
+  const { Queue, Worker } = load('bullmq') as BullMq
+  const { version } = load('./node_modules/bullmq/package.json') as { version: string }
   const ports = new PortReservations()
   const dir = mkdtempSync(join(tmpdir(), 'weir-redis-'))
   cleanups.push(
@@ -208,6 +216,7 @@ async function startBullMq(cleanups: (() => unknown)[]): Promise<System> {
   const addBulk = (length: number) => queue.addBulk(Array.from({ length }, () => ({ name: 'job', data: PAYLOAD })))
   return {
     name: 'BullMQ',
+    remark: `BullMQ ${version} on Redis ${redisVersion}.`,
     add: (jobs) => (jobs === 1 ? queue.add('job', PAYLOAD) : addBulk(jobs)),
     backlog: BULLMQ_BACKLOG,
     start: async (concurrency, onDone) => {

@@ -14,6 +14,7 @@ import { selectParts, withCluster } from '../comparison.ts'
 import { formatMeasurements, isMet, type Measurement, type RowMeasurement } from '../measurement.ts'
 import { rerunInPrivateNetwork } from '../peers/kafka/network.ts'
 import { currentOrigin } from '../peers/kafka/results.ts'
+import { storeRun, toRunResult } from '../stored-runs.ts'
 import { buildLoadGenerator, LoadGenerator } from './load-generator.ts'
 import { PARTS, type Part, type Setup } from './parts.ts'
 
@@ -57,7 +58,9 @@ mkdirSync(DIR, { recursive: true })
 const rows: RowMeasurement[] = []
 for (const row of selected) {
   try {
-    for (const measurement of await runPart(built, PARTS[row]!)) rows.push({ row, ...measurement })
+    const measurements = await runPart(built, PARTS[row]!)
+    storeRun(`grpc-${row}`, toRunResult(measurements))
+    for (const measurement of measurements) rows.push({ row, ...measurement })
     process.stderr.write(`[${Math.round(performance.now() / 1000)} s] ${row}\n`)
   } catch (error) {
     process.stderr.write(`${row} failed: ${inspect(error)}\n`)

@@ -1,4 +1,4 @@
-// The measurements of `make bench-grpc`. docs/reference/figures.md describes their method.
+// The measurements of `make bench-grpc`. test/tools/bench/README.md describes their method.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 
@@ -66,8 +66,9 @@ function compare(
   return sides.flatMap((values, index) => {
     const figure = `${subject}: ${names[index]}`
     const note = `rounds: ${values.map((value) => Number(value.toPrecision(3))).join(', ')}`
-    const own = { figure, value: median(values), unit, note }
-    const ratio = { figure: `${figure} / ${names[0]}`, value: own.value / median(sides[0]!), unit: '×' }
+    const own = { figure, key: figure, value: median(values), unit, note, rounds: ROUNDS }
+    const key = `${figure} / ${names[0]}`
+    const ratio = { figure: key, key, value: own.value / median(sides[0]!), unit: '×' }
     return index === 0 ? [own] : [own, { ...ratio, ...(aim && { aim }) }]
   })
 }
@@ -179,6 +180,7 @@ async function compareDistances(setup: Setup, baseline?: Setup): Promise<Measure
     const ratesOf = (name: string) => rounds[names.indexOf(name)]!.map((round) => round[method])
     const ratio = (name: string, to: string, aim?: Measurement['aim']): Measurement => ({
       figure: `${method}: ${name} / ${to}`,
+      key: `${method}: ${name} / ${to}`,
       value: median(ratesOf(name).map((rate, round) => rate / ratesOf(to)[round]!)),
       unit: '×',
       ...(aim && { aim })
@@ -206,13 +208,13 @@ async function measureIdle(setup: Setup, group: string): Promise<Measurement[]> 
     const cpu = await idleCpuPercent(pids, scaled(10_000))
     const growth = pids.map((pid, index) => (rssMib(pid) ?? NaN) - before[index]!)
     return [
-      { figure: `${count} subscriptions: added RSS of their broker`, value: growth[0], unit: 'MiB' },
+      { figure: `${count} subscriptions: added RSS of their broker`, key: 'rss', value: growth[0], unit: 'MiB' },
       {
         figure: `${count} subscriptions: added RSS of all brokers`,
         value: growth.reduce((sum, mib) => sum + mib),
         unit: 'MiB'
       },
-      { figure: `${count} subscriptions: CPU of all brokers`, value: cpu, unit: '% of a core' }
+      { figure: `${count} subscriptions: CPU of all brokers`, key: 'cpu', value: cpu, unit: '% of a core' }
     ]
   })
 }

@@ -1,7 +1,5 @@
-// `make bench-kafka`: runs the same clients against a real Kafka and against Weir on this machine, prints the ratios
-// and saves them in test/tools/bench/results.json. A full run takes about an hour. Run `make docs` afterwards.
-//
-// docs/internals/contributing.md describes the options.
+// `make bench-kafka`: runs the same clients against a real Kafka and against Weir on this machine, and prints the
+// ratios. A full run takes about an hour. test/tools/bench/README.md describes the method and the options.
 
 import { existsSync, mkdirSync, rmSync } from 'node:fs'
 import { resolve } from 'node:path'
@@ -20,10 +18,10 @@ import { benchmarks } from './benchmarks.ts'
 import { firstWarmUp } from './everyday-benchmarks.ts'
 import { FREQUENT_RETENTION } from './light-benchmarks.ts'
 import { rerunInPrivateNetwork } from './network.ts'
-import { IS_SMOKE, selectBenchmarks } from './options.ts'
+import { IS_SMOKE, IS_STORED, selectBenchmarks } from './options.ts'
 import { KAFKA_HEAP_MIB } from './own-cluster.ts'
-import { PUBLISHED } from './published.ts'
-import { currentOrigin, formatNumber, formatSpread, RESULTS_FILE, saveResults, type Named } from './results.ts'
+import { MANY_LEADERS, PUBLISHED } from './published.ts'
+import { currentOrigin, formatNumber, formatSpread, resultsFile, saveResults, type Named } from './results.ts'
 import { CERTIFICATE, DIR, kafkaSide, weirSide, type ComparedCluster } from './compared-cluster.ts'
 
 const POM = 'test/tools/bench/peers/kafka/pom.xml'
@@ -105,7 +103,6 @@ async function runSteps(
   names: readonly string[]
 ): Promise<string[]> {
   const origin = currentOrigin()
-  const file = IS_SMOKE ? `${DIR}-smoke.json` : RESULTS_FILE
   const results: Record<'Kafka' | 'baseline', Named<BenchmarkResult>[]> = { Kafka: [], baseline: [] }
   const failed: string[] = []
   report(`measuring ${origin.code} on ${origin.machine}`)
@@ -119,7 +116,8 @@ async function runSteps(
       for (const side of used) await side.restartDeadNodes()
       setPriority([process.pid, ...used.flatMap((side) => side.pids())])
       const outcome = await runBenchmark(benchmark, used, rounds, note)
-      if (sides[0]!.name === 'Kafka') {
+      if (IS_STORED && sides[0]!.name === 'Kafka') {
+        const file = resultsFile(name === MANY_LEADERS ? name : 'kafka')
         saveResults(file, { ...origin, results: named(outcome.Kafka), traces: named(outcome.traces) }, names)
       }
       for (const reference of ['Kafka', 'baseline'] as const) {

@@ -5,6 +5,9 @@ import { parseCount } from '../../environment.ts'
 /** True if the run only checks that the benchmarks work. It has no warm-up, and its results are not published. */
 export const IS_SMOKE = process.env['SMOKE'] === '1'
 
+/** True if the run stores its results for `make docs`. */
+export const IS_STORED = process.env['STORE'] === '1'
+
 /** Returns a duration, or one second in a smoke run. */
 export function shortened(seconds: number): number {
   return IS_SMOKE ? 1 : seconds

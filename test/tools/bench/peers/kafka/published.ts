@@ -1,5 +1,8 @@
 // Lists the results that the manual publishes. By default, `make bench-kafka` runs exactly their benchmarks.
 
+/** The benchmark of the scaling table. It runs only on request and for one round, so it has its own results file. */
+export const MANY_LEADERS = 'many-leaders'
+
 export interface PublishedRow {
   readonly label: string
   readonly benchmark: string

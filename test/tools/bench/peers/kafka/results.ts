@@ -1,14 +1,17 @@
-// Reads and updates test/tools/bench/results.json, the source of every published comparison with Kafka.
+// Reads and updates test/tools/bench/results/kafka.json, the source of every published comparison with Kafka.
 
 import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
-import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { cpus } from 'node:os'
+import { dirname, join } from 'node:path'
 
 import { repoPath, repoRoot } from '../../../../support/paths.ts'
 import type { BenchmarkResult, RunTrace, Spread } from './benchmark.ts'
+import { IS_SMOKE } from './options.ts'
 
-export const RESULTS_FILE = repoPath('test/tools/bench/results.json')
+/** A smoke run has its own directory, so that it cannot change the published results. */
+export const RESULTS_DIR = repoPath(IS_SMOKE ? '.cache/smoke-results' : 'test/tools/bench/results')
 const PRODUCT_PATHS = ['src', 'broker', 'controller', 'proto', 'package-lock.json']
 
 /** Adds the name of the benchmark, which `ONLY=` selects. */
@@ -38,7 +41,16 @@ export function currentOrigin(): Origin {
   }
 }
 
-export function readResults(file = RESULTS_FILE): ResultSet {
+export function resultsFile(name: string): string {
+  return join(RESULTS_DIR, `${name}.json`)
+}
+
+export function writeResults(file: string, text: string): void {
+  mkdirSync(dirname(file), { recursive: true })
+  writeFileSync(file, text)
+}
+
+export function readResults(file = resultsFile('kafka')): ResultSet {
   return JSON.parse(readFileSync(file, 'utf8')) as ResultSet
 }
 
@@ -54,17 +66,17 @@ export function saveResults(file: string, added: ResultSet, names: readonly stri
   const lines = (list: 'results' | 'traces') =>
     names
       .flatMap((name) => [...(replaced.has(name) ? added : kept)[list]].filter(({ benchmark }) => benchmark === name))
-      .map((entry) =>
-        JSON.stringify(entry, (_key, value: unknown) => (typeof value === 'number' ? rounded(value) : value))
-      )
+      .map(toJson)
       .join(',\n')
   const origin = `"code":${JSON.stringify(code)},"machine":${JSON.stringify(machine)}`
-  writeFileSync(file, `{${origin},\n"results":[\n${lines('results')}\n],\n"traces":[\n${lines('traces')}\n]}\n`)
+  writeResults(file, `{${origin},\n"results":[\n${lines('results')}\n],\n"traces":[\n${lines('traces')}\n]}\n`)
 }
 
-/** Rounds to three significant digits. */
-function rounded(value: number): number {
-  return Number(value.toPrecision(3))
+/** Returns one line of JSON, with numbers rounded to three significant digits. */
+export function toJson(entry: object): string {
+  return JSON.stringify(entry, (_key, value: unknown) =>
+    typeof value === 'number' ? Number(value.toPrecision(3)) : value
+  )
 }
 
 /** Formats a spread as `median (min–max)`, or as one number if all rounds agree. */

@@ -12,6 +12,7 @@ import { run, tailOf } from '../../../../system/interop/external-program.ts'
 import { withCluster } from '../../comparison.ts'
 import { countFromEnvironment, setPriority } from '../../environment.ts'
 import { pidsOf } from '../../harness.ts'
+import { storeRun } from '../../stored-runs.ts'
 import { IS_SMOKE, reduced } from '../kafka/options.ts'
 import { currentOrigin, formatNumber } from '../kafka/results.ts'
 import { flushPageCache } from '../kafka/topics.ts'
@@ -19,7 +20,7 @@ import { ADAPTERS, type Target } from './adapters.ts'
 import type { Job, Result } from './client.ts'
 import { BATCH_BYTES, CHECKSUM_PER_CALL, EVENTS, PARTITIONS } from './events.ts'
 import { installClients, nodeDirectory, versionOfClient } from './install.ts'
-import { formatTable, summarize, type ClientRounds } from './report.ts'
+import { formatTable, summarize, toRunResult, type ClientRounds } from './report.ts'
 
 const DIR = repoPath('.cache/bench-node-clients')
 const CLIENT_SCRIPT = repoPath('dist/test/tools/bench/peers/node-clients/client.js')
@@ -116,8 +117,10 @@ rmSync(DIR, { recursive: true, force: true })
 const clients = measured.map((one) => summarize(one, versionOfClient(installation, one.client)))
 const { code, machine } = currentOrigin()
 const clientNode = execFileSync(node, ['--version'], { encoding: 'utf8' }).trim()
+const result = toRunResult(clients, rounds, clientNode)
+storeRun('node-clients', result)
 const text =
   process.env['FORMAT'] === 'json'
     ? JSON.stringify({ code, machine, clientNode, rounds, clients }, undefined, 2)
-    : `${code} on ${machine}; clients on Node.js ${clientNode}; median (range) of ${rounds} rounds\n\n${formatTable(clients)}`
+    : `${code} on ${machine}; median (range) of ${rounds} rounds. ${result.remark}\n\n${formatTable(result)}`
 process.stdout.write(`${text}\n`)

@@ -1,8 +1,12 @@
-// Summarizes the rounds of `make bench-clients` as a Markdown table.
+// Summarizes the rounds of `make bench-clients` for storage, and as a Markdown table.
 
+import { code, table } from '../../../../system/docs/markdown.ts'
+import type { RunResult } from '../../stored-runs.ts'
 import { spread, type Spread } from '../kafka/benchmark.ts'
 import { formatSpread } from '../kafka/results.ts'
 import type { Timing } from './client.ts'
+
+const LOADS = ['produce', 'consume'] as const
 
 export interface ClientRounds {
   readonly client: string
@@ -31,12 +35,30 @@ function summarizeLoad(rounds: readonly Timing[]): LoadSummary {
   }
 }
 
-export function formatTable(clients: readonly ClientSummary[]): string {
-  const cellsOf = ({ cpuMicrosPerRecord, recordsPerSecond: { max, median, min } }: LoadSummary) => [
-    formatSpread({ min: min / 1000, median: median / 1000, max: max / 1000 }),
-    formatSpread(cpuMicrosPerRecord)
-  ]
-  return [
+export function toRunResult(clients: readonly ClientSummary[], rounds: number, nodeVersion: string): RunResult {
+  const versions = clients.flatMap(({ client, version }) => (version === undefined ? [] : `${client} ${version}`))
+  const values = clients.flatMap((summary) =>
+    LOADS.flatMap((load) => [
+      [`${summary.client} ${load} rate`, summary[load].recordsPerSecond] as const,
+      [`${summary.client} ${load} cpu`, summary[load].cpuMicrosPerRecord] as const
+    ])
+  )
+  return {
+    rounds,
+    values: Object.fromEntries(values),
+    remark: `Clients on Node.js ${nodeVersion}: ${versions.join(', ')}.`
+  }
+}
+
+export function formatTable({ values }: RunResult): string {
+  const clients = new Set(Object.keys(values).map((key) => key.split(' ')[0]!))
+  const cellsOf = (prefix: string) => {
+    const { max, median, min } = values[`${prefix} rate`] as Spread
+    return [{ min: min / 1000, median: median / 1000, max: max / 1000 }, values[`${prefix} cpu`] as Spread].map(
+      formatSpread
+    )
+  }
+  return table(
     [
       'Client',
       'Produce, 1,000 records/s',
@@ -44,13 +66,6 @@ export function formatTable(clients: readonly ClientSummary[]): string {
       'Consume, 1,000 records/s',
       'Client CPU, µs/record'
     ],
-    [':--', '--:', '--:', '--:', '--:'],
-    ...clients.map(({ client, consume, produce, version }) => [
-      version === undefined ? `\`${client}\`` : `\`${client}\` ${version}`,
-      ...cellsOf(produce),
-      ...cellsOf(consume)
-    ])
-  ]
-    .map((cells) => `| ${cells.join(' | ')} |`)
-    .join('\n')
+    [...clients].map((client) => [code(client), ...LOADS.flatMap((load) => cellsOf(`${client} ${load}`))])
+  )
 }
