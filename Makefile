@@ -7,12 +7,12 @@ COMMA := ,
 # Tests that have their own targets, because they take minutes each or need third-party clients.
 LONG := $(addprefix dist/test/system/,e2e/long/% interop/% console/browser/% features/bucket/stores/% deploy/% \
 	examples/% kubernetes/% platforms/%)
-# The system tests and the tests of tools. They belong to `make test-slow`, except for SMOKE.
+# The system tests and the tests of tools. They belong to `make test-slow`, except for ALSO_FAST.
 SLOW_DIRS := dist/test/system/% dist/test/tools/%
-SMOKE := dist/test/system/e2e/failover.test.js dist/test/system/docs/manual.test.js
+ALSO_FAST := dist/test/system/e2e/failover.test.js dist/test/system/docs/manual.test.js
 # These lists are expanded in recipes, after the build.
 SUITE = $(filter-out $(LONG),$(sort $(shell find dist/test -name '*.test.js')))
-FAST_FILES = $(SMOKE) $(filter-out $(SLOW_DIRS),$(SUITE))
+FAST_FILES = $(ALSO_FAST) $(filter-out $(SLOW_DIRS),$(SUITE))
 SLOW_FILES = $(filter-out $(FAST_FILES),$(SUITE))
 SAMPLE_DIRS := $(patsubst %,dist/test/system/%/%,console diagnosis package features/queue features/records \
 	features/schema/registry) \
@@ -44,7 +44,7 @@ WEIR := node dist/src/cli/main.js
 
 .PHONY: build test test-slow test-sample release-check e2e lint verify fix rpc-types proto proto-check proto-breaking proto-builds demo bench bench-kafka bench-mirror profile cluster fuzz clean test-nodes drill-smoke interop \
 	interop-mirrors bad-network pack pack-test pack-test-all test-examples kafka-messages kafka-responses differential sim sim-shrink sim-raft sim-traffic mutants compat-sample docs \
-	drill-upgrade drill-disk-fault test-buckets test-console test-deploy test-kubernetes test-platforms test-memory test-core help coverage soak bench-tiering bench-schemas bench-grpc bench-clients schema-verdicts schema-contracts
+	drill-upgrade drill-disk-fault test-buckets test-console test-deploy test-kubernetes test-platforms test-memory test-core help coverage soak bench-tiering bench-schemas bench-grpc bench-clients figures schema-verdicts schema-contracts
 
 # Installs when node_modules is missing or older than the lock file.
 node_modules/.package-lock.json: package-lock.json
@@ -152,8 +152,7 @@ demo: build
 bench: build
 	@node dist/test/tools/bench/main.js
 
-# Benchmarks Kafka (installed by Maven) and Weir with the same clients. docs/internals/contributing.md lists the
-# options.
+# Benchmarks Kafka (installed by Maven) and Weir with the same clients. test/tools/bench/README.md lists the options.
 bench-kafka: build
 	@node dist/test/tools/bench/peers/kafka/main.js
 
@@ -176,6 +175,23 @@ bench-grpc: build
 # Compares the SDK with the Kafka clients for Node.js. Options: ROUNDS=n, FORMAT=json, SMOKE=1.
 bench-clients: build
 	@node dist/test/tools/bench/peers/node-clients/main.js
+
+# Runs every benchmark that the manual publishes, stores the results, and regenerates the tables. SMOKE=1 only checks
+# that this works, and writes the results and the page to .cache/smoke-results.
+figures: export STORE = 1
+figures: export TRIALS ?= $(if $(SMOKE),1,20)
+figures: export JOBS_PERCENT = $(if $(SMOKE),5,100)
+figures: build
+	@BENCH=idle,console-memory node dist/test/tools/bench/main.js
+	@BENCH=kill-controller,pause-leader,isolate-leader,kill-coordinator,group-churn,transactions,queue \
+		node dist/test/tools/bench/main.js
+	@BENCH=bullmq,processes,groups node dist/test/tools/bench/main.js
+	@ulimit -n 1024 && TMPDIR=/dev/shm BENCH=growth node dist/test/tools/bench/main.js
+	@node dist/test/tools/bench/grpc/main.js
+	@node dist/test/tools/bench/peers/kafka/main.js
+	@ONLY=many-leaders:1 node dist/test/tools/bench/peers/kafka/main.js
+	@node dist/test/tools/bench/peers/node-clients/main.js
+	@node dist/test/system/docs/main.js
 
 # Records CPU profiles of a broker under Kafka clients in .cache/profiles. NAME=before adds a prefix to the file names.
 profile: build

@@ -5,6 +5,7 @@ import { LOAD_HEADLINES } from '../../tools/bench/peers/kafka/published.ts'
 import { formatNumber, readResults } from '../../tools/bench/peers/kafka/results.ts'
 import { isWorse, resultOf } from './figures.ts'
 
+export const FIGURES_PAGE = 'docs/reference/figures.md'
 export const FIGURES_CHART_FILE = 'docs/reference/figures.svg'
 
 const WIDTH = 880

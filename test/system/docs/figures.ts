@@ -1,19 +1,20 @@
-// Generates the benchmark tables of the README and docs/reference/figures.md from test/tools/bench/results.json.
+// Generates the comparison with Kafka in the README and docs/reference/figures.md from the stored results.
 
 import { isHigherBetter, spread, type BenchmarkResult } from '../../tools/bench/peers/kafka/benchmark.ts'
+import { IS_SMOKE } from '../../tools/bench/peers/kafka/options.ts'
 import { HEADLINES, PUBLISHED, type PublishedRow } from '../../tools/bench/peers/kafka/published.ts'
 import { formatNumber, formatSpread, readResults, type ResultSet } from '../../tools/bench/peers/kafka/results.ts'
 import { code, table } from './markdown.ts'
 
-const ROUNDS_MIN = 3
+const ROUNDS_MIN = IS_SMOKE ? 1 : 3
 
 /** Throws unless the result has enough rounds to be published. */
 export function resultOf({ results }: ResultSet, benchmark: string, key: string): BenchmarkResult {
   const found = results.find((result) => result.benchmark === benchmark && result.key === key)
   if (found !== undefined && found.rounds >= ROUNDS_MIN) return found
   throw new Error(
-    `results.json has ${found?.rounds ?? 0} rounds of ${benchmark} (${key}), but needs ${ROUNDS_MIN}: ` +
-      `run make bench-kafka ONLY=${benchmark}`
+    `kafka.json has ${found?.rounds ?? 0} rounds of ${benchmark} (${key}), but needs ${ROUNDS_MIN}: ` +
+      `run make bench-kafka STORE=1 ONLY=${benchmark}`
   )
 }
 
@@ -37,9 +38,9 @@ export function comparisonTables(): string {
     const result = resultOf(set, benchmark, key)
     const cpu = cpuKey === undefined ? '' : formatRatio(resultOf(set, benchmark, cpuKey))
     const values = [result.weir, result.reference].map(formatSpread)
-    return [`${label} (${code(benchmark)})`, unit, ...values, formatRatio(result), cpu]
+    return [`${label} (${code(benchmark)}), ${unit}`, ...values, formatRatio(result), cpu]
   })
-  const head = ['Benchmark', 'Unit', 'Weir', 'Kafka', 'Weir ÷ Kafka', 'Server CPU per record, Weir ÷ Kafka']
+  const head = ['Benchmark', 'Weir', 'Kafka', 'Weir ÷ Kafka', 'Server CPU per record, Weir ÷ Kafka']
   return [summarize(set), table(head, rows), limitTable(set), describeWarmUps(set)].join('\n\n')
 }
 

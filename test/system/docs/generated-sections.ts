@@ -33,6 +33,7 @@ import { APIS } from '../../unit/src/lib/kafka/apis.ts'
 import { repoPath } from '../../support/paths.ts'
 import { commands, globalOptions } from './command-line.ts'
 import { comparisonTables, headlineTable } from './figures.ts'
+import { FIGURES_SECTIONS } from './figures-tables.ts'
 import { codesOfAlert, FINDING_SECTIONS } from './finding-tables.ts'
 import { code, table } from './markdown.ts'
 import { CONDITIONAL_PERMISSIONS, PERMISSIONS } from '../../support/permission-table.ts'
@@ -68,6 +69,7 @@ export const GENERATED_SECTIONS: Readonly<Record<string, () => string>> = {
   'transactions-methods': () => methods('transactions.proto', 'Transactions'),
   'headline-figures': headlineTable,
   'kafka-comparison': comparisonTables,
+  ...FIGURES_SECTIONS,
   errors: errors,
   permissions: permissions,
   'conditional-permissions': conditionalPermissions,

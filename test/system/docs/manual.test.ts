@@ -8,9 +8,9 @@ import { BROKER_KEYS, CONTROLLER_KEYS, lookup } from '../../../src/lib/config/ke
 import { repoPath } from '../../support/paths.ts'
 import { CHART_SETTINGS_FILE, chartSettings } from './chart-settings.ts'
 import { commandLines, findUnknownArguments } from './examples.ts'
-import { FIGURES_CHART_FILE, figuresChart } from './figures-chart.ts'
+import { FIGURES_CHART_FILE, FIGURES_PAGE, figuresChart } from './figures-chart.ts'
 import { codeBlocks, localLinks, table } from './markdown.ts'
-import { isBrokenLink, pages, sectionNames, read, renderSections } from './pages.ts'
+import { isBrokenLink, pages, sectionNames, read, renderSections, withoutSections } from './pages.ts'
 import { GENERATED_SECTIONS } from './generated-sections.ts'
 
 /** About ten minutes of reading. */
@@ -50,6 +50,17 @@ describe('the manual', () => {
 
   it('has an up-to-date chart of the benchmark results (run `make docs`)', () => {
     expect(read(FIGURES_CHART_FILE)).to.equal(figuresChart())
+  })
+
+  it('keeps the page of benchmark results short, and generates all its tables', () => {
+    const text = read(FIGURES_PAGE)
+    expect(text.split(/\s+/).length, 'words').to.be.at.most(GUIDE_WORDS_MAX)
+    expect(withoutSections(text).match(/^.*(\||<table).*$/gm), 'hand-written table rows').to.equal(null)
+  })
+
+  it('describes the benchmarks without broken links', () => {
+    const page = 'test/tools/bench/README.md'
+    expect([...brokenLinks(page, read(page)), ...missingFiles(read(page))]).to.deep.equal([])
   })
 
   it('lists every public gRPC service and method in the reference', () => {

@@ -55,6 +55,10 @@ function relocateLinks(text: string, page: string): string {
   return text.replaceAll(/(?<=\]\()[\w./-]+\.md/g, (path) => posix.relative(posix.dirname(page), `docs/${path}`))
 }
 
+export function withoutSections(text: string): string {
+  return text.replaceAll(SECTION_PATTERN, '')
+}
+
 export function sectionNames(text: string): readonly string[] {
   return [...text.matchAll(SECTION_PATTERN)].map((match) => match[2]!)
 }
