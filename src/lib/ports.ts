@@ -282,10 +282,13 @@ export type ObjectFaultCode = 'missing' | 'corrupt' | 'denied' | 'no-bucket' | '
 /** Its message never contains a credential. */
 export class ObjectStoreError extends Error {
   readonly code: ObjectFaultCode
-  constructor(code: ObjectFaultCode, message: string) {
+  /** Refines the code `corrupt`. With `newer-format`, the object is intact, but this release cannot decode it. */
+  readonly subcode: 'newer-format' | undefined
+  constructor(code: ObjectFaultCode, message: string, subcode?: 'newer-format') {
     super(message)
     this.name = 'ObjectStoreError'
     this.code = code
+    this.subcode = subcode
   }
 }
 

@@ -160,7 +160,7 @@ export class Bucket {
         this.#faults.set(operation, { operation, code, message, sinceMs, lastMs })
         this.#ports.metrics.count('weir_remote_request_errors_total')
       }
-      throw new ObjectStoreError(code, message)
+      throw new ObjectStoreError(code, message, error.subcode)
     }
   }
 

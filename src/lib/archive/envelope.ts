@@ -1,13 +1,13 @@
 // The header of every object that does not consist of record batches: magic, checksum, kind and version.
 
 import { ByteReader, ByteWriter } from '../base/bytes.ts'
+import { ObjectStoreError } from '../ports.ts'
 import { CRC_BYTES, isSealed, seal } from '../records/crc32c.ts'
 import { corruptObject, getObject, type ObjectRef, type ObjectSource } from './object-ref.ts'
 
 /** "WEIR" in ASCII. */
 const MAGIC = 0x57454952
 const CRC_AT = 4
-const UPGRADE = 'upgrade Weir'
 
 export interface ObjectFormat<T> {
   /** A short name, such as `segment-index`. */
@@ -39,19 +39,13 @@ export function decodeObject<T>(format: ObjectFormat<T>, bytes: Uint8Array): T {
   if (reader.string() !== format.kind) throw corruptObject(`expected an object of kind ${format.kind}`)
   const version = reader.int16()
   if (version < 1 || version > format.version) {
-    throw corruptObject(
-      `it has format version ${version}, but this release supports up to ${format.version}; ${UPGRADE}`
-    )
+    const problem = `it has format version ${version}, but this release supports up to ${format.version}; upgrade Weir`
+    throw new ObjectStoreError('corrupt', problem, 'newer-format')
   }
   const value = format.read(reader, version)
   if (reader.remaining > 0) reader.fail(`${reader.remaining} unexpected bytes`)
   if (reader.fault !== undefined) throw corruptObject(reader.fault)
   return value
-}
-
-/** True if the object is intact, but a later release wrote it. */
-export function isNewerFormat(error: Error): boolean {
-  return error.message.endsWith(UPGRADE)
 }
 
 /** Rejects with ObjectStoreError. */

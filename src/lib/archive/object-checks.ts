@@ -4,7 +4,6 @@ import { groupByKey } from '../base/maps.ts'
 import { ObjectStoreError, type ObjectRange } from '../ports.ts'
 import type { Bucket } from './bucket.ts'
 import { originalKey, otherKey } from './copies.ts'
-import { isNewerFormat } from './envelope.ts'
 import { archiveIdOf, partKey } from './keys.ts'
 import type { ManifestEntry } from './manifest-node.ts'
 import { verifyBytes, type ObjectSource } from './object-ref.ts'
@@ -82,7 +81,7 @@ const VERIFIED_MAX = 50_000
 
 /** Returns undefined unless `error` says that an object is damaged. */
 export function damageCodeOf(error: unknown): Damage['code'] | undefined {
-  if (!(error instanceof ObjectStoreError) || isNewerFormat(error)) return undefined
+  if (!(error instanceof ObjectStoreError) || error.subcode === 'newer-format') return undefined
   return error.code === 'missing' || error.code === 'corrupt' ? error.code : undefined
 }
 

@@ -7,6 +7,8 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 
 import { Bucket } from '../../../../../src/lib/archive/bucket.ts'
+import { decodeObject, encodeObject } from '../../../../../src/lib/archive/envelope.ts'
+import { damageCodeOf } from '../../../../../src/lib/archive/object-checks.ts'
 import { noop } from '../../../../../src/lib/base/async.ts'
 import { bucketUrlFault } from '../../../../../src/lib/base/bucket-url.ts'
 import { parseValue } from '../../../../../src/lib/config/key.ts'
@@ -43,6 +45,24 @@ describe('a bucket', () => {
     expect(await time.result(storeFailure(bucket.put('k', [])))).to.match(
       /^timeout: .*=500 without progress; .*HTTP 503$/
     )
+  })
+
+  it('tells an object of a newer format from a corrupt one, whatever the message says', async () => {
+    const time = new FakeTime()
+    const format = { kind: 'test', version: 1, write: noop, read: noop }
+    const store: Partial<ObjectStore> = {
+      get: (key) =>
+        key === 'newer'
+          ? Promise.resolve(encodeObject({ ...format, version: 2 }, undefined))
+          : Promise.reject(new ObjectStoreError('corrupt', 'upgrade Weir'))
+    }
+    const ports = { ...BUCKET_PORTS, clock: time, timers: time, openObjectStore: () => store as ObjectStore }
+    const config = { 'remote.storage.endpoint': '', 'remote.storage.region': '', 'remote.storage.timeout.ms': 60_000 }
+    const bucket = new Bucket(ports, config, 's3://b/p/')
+    const damageOf = (key: string) =>
+      time.result(bucket.get(key, (bytes) => decodeObject(format, bytes)).then(() => 'decoded', damageCodeOf))
+    expect(await damageOf('newer')).to.equal(undefined)
+    expect(await damageOf('other')).to.equal('corrupt')
   })
 
   it('counts the timeout from the last progress, and allows for the bytes in socket buffers', async () => {
