@@ -20,7 +20,7 @@ describe('a bucket', function () {
     it(`of format ${version} is restored in full from a copy at another URL`, () => {
       const objects = JSON.parse(gunzipSync(read(OBJECTS_FILE)).toString()) as Record<string, string>
       const content = read(CONTENT_FILE).toString()
-      return restoreScenario({ brokers: 1, seed: 2, isChecked: false }, async ({ store, weir }) => {
+      return restoreScenario({ brokers: 1, seed: 2 }, async ({ store, weir }) => {
         for (const [key, text] of Object.entries(objects))
           store.objects.set(`${COPY_URL}/${key}`, new Uint8Array(Buffer.from(text, 'base64')))
         await restore(weir, { from: COPY_URL })
