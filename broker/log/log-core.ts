@@ -77,19 +77,19 @@ export class LogCore {
   /** Serializes flushes, truncations, retention and closing. Appends and reads can interleave with them. */
   readonly exclusive = new SerialQueue()
   config: LogConfig
-  logStartOffset: number
-  /** The first offset that is read from this disk. It exceeds `logStartOffset` only if `tierHead` is set. */
-  localStartOffset: number
   /** See `LogTier.head`. */
   tierHead: StoredHead | undefined
   /** Opened by the first remote read. */
   remote: RemoteRecords | undefined
-  logEndOffset: number
-  highWatermark: number
   bytesSinceSnapshot = 0
   isTruncating = false
   /** The result of `PartitionLog.close`, once it has been called. */
   closing: Promise<boolean> | undefined
+  // logStartOffset <= localStartOffset <= highWatermark <= logEndOffset. Each method that changes one keeps that order.
+  #logStartOffset: number
+  #localStartOffset: number
+  #highWatermark: number
+  #logEndOffset: number
 
   /** `loaded` is the result of `loadLog`. All of its batches must be durable. */
   constructor(deps: PartitionLogDependencies, config: LogConfig, loaded: LoadedLog, listeners: LogListeners) {
@@ -144,11 +144,25 @@ export class LogCore {
       this.producers,
       loaded
     )
-    this.logStartOffset = loaded.logStartOffset
-    this.localStartOffset = loaded.tier?.localStartOffset ?? loaded.logStartOffset
+    this.#logStartOffset = loaded.logStartOffset
+    this.#localStartOffset = loaded.tier?.localStartOffset ?? loaded.logStartOffset
     this.tierHead = loaded.tier?.head
-    this.logEndOffset = this.segments.active.nextOffset
-    this.highWatermark = Math.min(Math.max(loaded.highWatermark, this.localStartOffset), this.logEndOffset)
+    this.#logEndOffset = this.segments.active.nextOffset
+    this.#highWatermark = Math.min(Math.max(loaded.highWatermark, this.localStartOffset), this.logEndOffset)
+  }
+
+  get logStartOffset(): number {
+    return this.#logStartOffset
+  }
+  /** The first offset that is read from this disk. It exceeds `logStartOffset` only if `tierHead` is set. */
+  get localStartOffset(): number {
+    return this.#localStartOffset
+  }
+  get highWatermark(): number {
+    return this.#highWatermark
+  }
+  get logEndOffset(): number {
+    return this.#logEndOffset
   }
 
   /** All records before this offset are durable. */
@@ -181,12 +195,58 @@ export class LogCore {
   /** See `LogRetention.deleteRecordsBefore`. */
   advanceLogStart(offset: number): void {
     if (offset <= this.logStartOffset) return
-    this.logStartOffset = offset
-    this.localStartOffset = Math.max(this.localStartOffset, offset)
-    this.highWatermark = Math.max(this.highWatermark, offset)
+    assert(
+      offset <= this.logEndOffset,
+      () => `log start offset ${offset} must not exceed the log end offset ${this.logEndOffset}`
+    )
+    this.#logStartOffset = offset
+    this.#localStartOffset = Math.max(this.localStartOffset, offset)
+    this.#highWatermark = Math.max(this.highWatermark, offset)
     if (this.epochs.truncateFromStart(offset)) this.epochFile.changed()
     this.deps.onChange()
     this.listeners.onStartMoved?.()
+  }
+
+  /** See `LogTier.advanceLocalStart`. */
+  advanceLocalStart(offset: number): void {
+    assert(offset >= this.#localStartOffset, 'the local start must not decrease')
+    assert(offset <= this.#highWatermark, 'the local start must not pass the high watermark')
+    this.#localStartOffset = offset
+  }
+
+  advanceHighWatermark(offset: number): void {
+    assert(
+      offset >= this.#highWatermark && offset <= this.#logEndOffset,
+      () => `high watermark ${offset} must be within [${this.#highWatermark}, ${this.#logEndOffset}]`
+    )
+    this.#highWatermark = offset
+  }
+
+  /** Call this after each appended batch. */
+  advanceLogEnd(offset: number): void {
+    assert(offset > this.#logEndOffset, 'an appended batch must end after the log end offset')
+    this.#logEndOffset = offset
+  }
+
+  /**
+   * Lowers every offset to at most `end`, even the log start offset, because a removed batch may have started before it.
+   * `end` is not asserted, because it is read from a segment file.
+   */
+  truncateOffsets(end: number): void {
+    this.#logStartOffset = Math.min(this.#logStartOffset, end)
+    this.#localStartOffset = Math.min(this.#localStartOffset, end)
+    this.#highWatermark = Math.min(this.#highWatermark, end)
+    this.#logEndOffset = end
+  }
+
+  /** Makes the local log empty at `offset`. The log start offset rises to `logStartOffset` if it is lower. */
+  restartOffsets(offset: number, logStartOffset: number): void {
+    assert(offset >= this.#logEndOffset, 'a restart must not lower the log end offset')
+    assert(logStartOffset <= offset, 'the log start offset must not pass the local start')
+    this.#logStartOffset = Math.max(this.#logStartOffset, logStartOffset)
+    this.#localStartOffset = offset
+    this.#highWatermark = offset
+    this.#logEndOffset = offset
   }
 
   /** Returns the leader epoch of the record at `offset`, or -1 if it is unknown. */

@@ -48,13 +48,7 @@ export class LogRetention {
    * reappear after a crash.
    */
   deleteRecordsBefore(offset: number): void {
-    const core = this.#core
-    if (offset <= core.logStartOffset) return
-    assert(
-      offset <= core.logEndOffset,
-      () => `log start offset ${offset} must not exceed the log end offset ${core.logEndOffset}`
-    )
-    core.advanceLogStart(offset)
+    this.#core.advanceLogStart(offset)
   }
 
   /**

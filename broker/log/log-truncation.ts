@@ -102,12 +102,8 @@ export class LogTruncation {
     if (probe !== undefined) await probe
     const end = core.segments.endBefore(offset)
     core.tail.truncateTo(end)
-    core.logEndOffset = end
+    core.truncateOffsets(end)
     core.flusher.schedule.offsetsChanged()
-    // A removed batch may have started before the log start offset.
-    core.logStartOffset = Math.min(core.logStartOffset, end)
-    core.localStartOffset = Math.min(core.localStartOffset, end)
-    core.highWatermark = Math.min(core.highWatermark, end)
     core.isTruncating = true
     core.compaction.truncatedTo(end)
     await core.durability.lowerTo(end, prepare)
@@ -234,10 +230,7 @@ export class LogTruncation {
     const { active } = core.segments
     const first = active.baseOffset === offset ? active : core.createSegment(offset)
     const logStartOffset = remote?.logStartOffset ?? offset
-    core.logStartOffset = Math.max(core.logStartOffset, logStartOffset)
-    core.localStartOffset = offset
-    core.logEndOffset = offset
-    core.highWatermark = offset
+    core.restartOffsets(offset, logStartOffset)
     if (remote?.tier !== undefined) this.#tier.restarted(remote.tier)
     core.compaction.truncatedTo(0)
     core.producers.clear()

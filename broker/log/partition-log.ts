@@ -168,12 +168,8 @@ export class PartitionLog {
 
   setHighWatermark(offset: number): void {
     const core = this.#core
-    assert(
-      offset >= core.highWatermark && offset <= core.logEndOffset,
-      () => `high watermark ${offset} must be within [${core.highWatermark}, ${core.logEndOffset}]`
-    )
     if (offset > core.highWatermark) this.health.restartStallTimer()
-    core.highWatermark = offset
+    core.advanceHighWatermark(offset)
     core.tail.committed(offset)
     core.deps.onChange()
   }
@@ -345,7 +341,7 @@ export class PartitionLog {
     core.deps.space.recordWrite(active.fileBytes - fileBytes)
     if (producerId(bytes, at) >= 0) core.producers.update(bytes, at, core.producers.stampMs(core.deps.clock))
     if (core.highWatermark >= core.logEndOffset) this.health.restartStallTimer()
-    core.logEndOffset = next
+    core.advanceLogEnd(next)
     core.bytesSinceSnapshot += length
   }
 

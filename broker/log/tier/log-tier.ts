@@ -180,7 +180,7 @@ export class LogTier {
   advanceLocalStart(offset: number): void {
     const core = this.#core
     if (offset <= core.localStartOffset) return
-    core.localStartOffset = offset
+    core.advanceLocalStart(offset)
     this.#followHeadStart()
     core.deps.onChange()
   }
