@@ -37,7 +37,24 @@ const IS_TEST_ROOT = /^test\/(.*\.test|.*\/main)\.ts$/
 const EVERYWHERE: readonly (readonly [string, RegExp])[] = [
   ['a disabled lint or format rule', /(ox|es)lint-disable|biome-ignore/],
   ['a machine-specific path', /(^|['"`\s(])\/(home|root|Users|work|mnt)\//],
-  ['a relative import without .ts', /\bfrom '\.{1,2}\/[^']*(?<!\.tsx?|\.json)'/]
+  ['a relative import without .ts', /\bfrom '\.{1,2}\/[^']*(?<!\.tsx?|\.json)'/],
+  [
+    'variables that are matched with their values by position',
+    /\b(const|let) \[[^\]]*\](: [^=]+)? = \[(?!\.\.\.|.*\]\.\w+\()./
+  ],
+  // docs/internals/glossary.md defines the words in the next three rules.
+  [
+    '"mirror" for a file that is stored twice (use "duplicate")',
+    /\b(MIRROR_SUFFIX|withMirror|mirrorPath|mirrorStartSnapshot)\b|[mM]irrored[ -]?[fF]ile/
+  ],
+  [
+    '"restore" for the reopening or repair of a log (use "reopen" or "repair")',
+    /\b(replicas|journal|producers|epochFile)\.restore\(|\b(restore(Journal|Owner)|\w+AwaitingRestore)\b/
+  ],
+  [
+    '"copy" for a replica or a duplicate',
+    /\b(FetchCopy|CopyRequest|hasNoCopy|clearForCopy|putWithCopy|getOrCopy|copyRepair|(read|write)Copies)\b/
+  ]
 ]
 const IN_PRODUCTION: readonly (readonly [what: string, pattern: RegExp, exemptFiles?: RegExp])[] = [
   ['a catch clause without an error variable', /\bcatch\s*\{/],
@@ -243,6 +260,10 @@ describe('tidy self-test', () => {
     ['a disabled lint or format rule', '// oxlint-disable-next-line'],
     ['a machine-specific path', "read('/home/me/x')"],
     ['a relative import without .ts', "import { x } from '../x.js'"],
+    ['variables that are matched with their values by position', 'const [a, b] = [x, y]'],
+    ['"mirror" for a file that is stored twice (use "duplicate")', 'const paths = withMirror(path)'],
+    ['"restore" for the reopening or repair of a log (use "reopen" or "repair")', 'await replicas.restore(replica)'],
+    ['"copy" for a replica or a duplicate', 'await putWithCopy(bucket, key, bytes)'],
     ['a catch clause without an error variable', '} catch {'],
     ['a 32-bit shift of an offset', 'const high = (baseOffset >> 8)'],
     ['a platform check outside src/lib/os', "if (process.platform === 'win32') return"],

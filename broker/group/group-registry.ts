@@ -53,7 +53,7 @@ export class GroupRegistry {
   readonly #expressions: TopicExpressions
   readonly #isShareGroup: (id: string) => boolean
   readonly #groups = new StringMap<Group>()
-  /** The records of classic groups that have been replayed but not yet restored as `ClassicGroup` objects. */
+  /** The records of classic groups that have been replayed but not yet loaded as `ClassicGroup` objects. */
   readonly #saved = new StringMap<ClassicGroupRecord>()
 
   constructor(
@@ -126,13 +126,13 @@ export class GroupRegistry {
       group.start()
       this.#context.spawn(this.#matchTopics(group))
     }
-    for (const id of [...this.#saved.keys()]) this.#restoreClassicGroup(id)
+    for (const id of [...this.#saved.keys()]) this.#loadClassicGroup(id)
   }
 
-  #restoreClassicGroup(id: string): ClassicGroup | undefined {
+  #loadClassicGroup(id: string): ClassicGroup | undefined {
     const saved = this.#saved.get(id)
     if (saved === undefined) return undefined
-    const group = ClassicGroup.restore(this.#deps, id, saved)
+    const group = ClassicGroup.fromRecord(this.#deps, id, saved)
     this.#saved.delete(id)
     this.#groups.set(id, group)
     return group
@@ -314,7 +314,7 @@ export class GroupRegistry {
     const { clock } = this.#context
     const value = classicRecordOf(group, this.#context.image(), clock.wallMs())
     if (!this.#tryAppend([...group.tombstones(), { kind: 'classicGroup', group: group.id, value }])) return
-    const classic = this.#restoreClassicGroup(group.id)
+    const classic = this.#loadClassicGroup(group.id)
     if (classic === undefined) return
     group.stop()
     classic.requestRebalance('left')

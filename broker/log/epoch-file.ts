@@ -115,7 +115,7 @@ export class EpochFile {
   }
 
   /** Rewrites the file if it was damaged on disk. The rules of `save` apply. */
-  async restore(log: { readonly logEndOffset: number }, logger: Logger): Promise<void> {
+  async repair(log: { readonly logEndOffset: number }, logger: Logger): Promise<void> {
     const path = `${this.#deps.dir}/${EPOCH_FILE}`
     const text = (await readTextOrEmpty(this.#deps.disk, path)) ?? encodeEpochs([])
     if (this.isStale || text === this.#encode(log.logEndOffset)) return

@@ -1,6 +1,6 @@
 // Records the leader epochs that have started since the last checkpoint, so that recovery can verify the epoch of every
 // batch. All logs of a broker share one file, so a failover of any number of partitions costs one fsync, which runs in
-// parallel with the flush of their batches. The file has a mirror, which is synced at the same time, because a batch
+// parallel with the flush of their batches. The file has a duplicate, which is synced at the same time, because a batch
 // without its entry looks like a torn write.
 //
 // An entry is written before its batch, and is durable before that batch counts as flushed. It supersedes the log's
@@ -10,7 +10,7 @@
 import { noop, SerialQueue } from '../../src/lib/base/async.ts'
 import type { Disk, DiskFile } from '../../src/lib/ports.ts'
 import type { EpochStart } from '../../src/lib/storage/checkpoint-format.ts'
-import { epochJournalName, parseEpochJournalName, withMirror } from '../../src/lib/storage/file-names.ts'
+import { epochJournalName, parseEpochJournalName, withDuplicate } from '../../src/lib/storage/file-names.ts'
 import {
   decodeEpochEntries,
   encodeEpochEntry,
@@ -81,7 +81,7 @@ export class EpochJournal {
   }
 
   #pathsOf(number: number): readonly string[] {
-    return withMirror(`${this.#dir}/${epochJournalName(number)}`)
+    return withDuplicate(`${this.#dir}/${epochJournalName(number)}`)
   }
 
   entriesOf(name: string): readonly EpochEntry[] {
@@ -137,13 +137,13 @@ export class EpochJournal {
   }
 
   #startFile(entries: readonly EpochEntry[]): readonly DiskFile[] {
-    const [path, mirrorPath] = this.#pathsOf(this.#number + 1)
+    const [path, duplicatePath] = this.#pathsOf(this.#number + 1)
     const copies = [this.#disk.createNow(path!)]
     this.#files.set(++this.#number, copies)
     this.#current = undefined
     this.#changes++
     try {
-      copies.push(this.#disk.createNow(mirrorPath!))
+      copies.push(this.#disk.createNow(duplicatePath!))
       this.#write(copies, Buffer.concat(entries.map(encodeEpochEntry)))
     } catch (error) {
       this.#remove(this.#number).catch(noop)

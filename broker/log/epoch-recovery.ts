@@ -1,4 +1,4 @@
-// Restores the leader epochs of a log, and verifies the epochs of the batches that recovery scans.
+// Recovers the leader epochs of a log, and verifies the epochs of the batches that recovery scans.
 //
 // Before the recovery point, the epochs come from the checkpointed layout. After it, they come from the epoch journal.
 // A log without either is unprotected: leader-epoch-checkpoint stands in for the layout, and later batches are trusted.

@@ -8,7 +8,7 @@ import {
   type ReplicaRecord
 } from '../../src/lib/storage/replica-state.ts'
 import { encodeLayout } from '../../src/lib/storage/log-layout.ts'
-import { restoreOwner } from './directory/partition-dirs.ts'
+import { repairOwner } from './directory/partition-dirs.ts'
 import type { LogCore } from './log-core.ts'
 import { scrubProducerFiles } from './producer/producer-file-scrub.ts'
 
@@ -131,10 +131,10 @@ export class LogCheckpoint {
     return { ...record, highWatermark, cleanedOffset: Math.min(record.cleanedOffset, highWatermark) }
   }
 
-  /** Restores the small files that only recovery reads, if they were damaged on disk. */
+  /** Repairs the small files that only recovery reads, if they were damaged on disk. */
   async scrubFiles(topicId: string): Promise<void> {
-    await this.#core.runExclusive(() => restoreOwner(this.#core.deps, topicId))
-    await this.#core.runExclusive(() => this.#core.epochFile.restore(this.#core, this.#core.deps.logger))
+    await this.#core.runExclusive(() => repairOwner(this.#core.deps, topicId))
+    await this.#core.runExclusive(() => this.#core.epochFile.repair(this.#core, this.#core.deps.logger))
     // If the disk was full, the next checkpoint retries.
     if (this.needsPreparation) this.#core.deps.onChange()
     await scrubProducerFiles(this.#core)

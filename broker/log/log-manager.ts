@@ -168,7 +168,7 @@ export class LogManager {
         logDirOf: (name) => opened.dirs.pathOf(name),
         space: opened.space,
         quarantine: this.#quarantine,
-        isMirrored: () => opened.checkpoints.usesStateFile,
+        isDuplicated: () => opened.checkpoints.usesStateFile,
         keepsEmptyFiles: this.#listsSegments,
         markUncertain: (reason, logs) => this.#loader.markUncertain(reason, logs)
       },
@@ -185,7 +185,7 @@ export class LogManager {
       logger,
       beginChanges: () => this.#beginChanges(),
       serialize: (name, act) => this.#serialize(name, act),
-      restoreJournal: (name) => this.#journal.restore(name),
+      settleJournal: (name) => this.#journal.settle(name),
       saveCheckpoints: () => this.#checkpointer.save()
     })
     this.#maintenance = new LogMaintenance(options)
@@ -431,7 +431,7 @@ export class LogManager {
     const { partition, topic, topicId } = request
     await failed?.log.abandon()
     await this.retained.prepareOpen(request)
-    await this.#journal.restore(name)
+    await this.#journal.settle(name)
     const dir = this.#dirs.pathOf(name)
     const deps: PartitionLogDependencies = {
       topic,
@@ -531,7 +531,7 @@ export class LogManager {
       if (isTopicDeleted !== true) await this.#checkpointer.announceRemoval([name])
       if (keepRecords && hosted.log.logStartOffset < hosted.log.logEndOffset) {
         // If the log is offline, some of its records may exist only in the journal. A failed replay has been logged.
-        if (hosted.log.offline) await this.#journal.restore(name).catch(ignoreDiskError)
+        if (hosted.log.offline) await this.#journal.settle(name).catch(ignoreDiskError)
         await this.#dirs.setAside(name, {
           reason: 'the removed replica may have the only copy of its records',
           owner: topicId

@@ -3,7 +3,7 @@
 import { encodeProducers } from '../../src/lib/storage/producer-snapshot.ts'
 import type { LogCore } from './log-core.ts'
 import type { AbortedTransactions } from './producer/aborted-transactions.ts'
-import { markProducersRestored } from './producer/lost-producers.ts'
+import { markProducersRepaired } from './producer/lost-producers.ts'
 import type { OpenTransactions } from './producer/open-transactions.ts'
 import { removeSnapshots } from './producer/producer-snapshots.ts'
 import type { ActiveProducer, ProducerView } from './producer/producer-state.ts'
@@ -100,13 +100,13 @@ export class LogProducers {
     return producers.lacksDeletedBatches ? segments.all[0]!.baseOffset : undefined
   }
 
-  /** See `ProducerState.isAwaitingRestore`. */
-  setAwaitingRestore(isAwaiting: boolean): void {
-    this.#core.producers.isAwaitingRestore = isAwaiting
+  /** See `ProducerState.isAwaitingRepair`. */
+  setAwaitingRepair(isAwaiting: boolean): void {
+    this.#core.producers.isAwaitingRepair = isAwaiting
   }
 
   /** Merges and saves another replica's `snapshotBefore(start)`. Does nothing unless `start` is still `lostBefore`. */
-  restore(start: number, snapshot: Uint8Array | undefined): Promise<void> {
+  repair(start: number, snapshot: Uint8Array | undefined): Promise<void> {
     const core = this.#core
     const { deps, producers } = core
     return core.runExclusive(async () => {
@@ -121,7 +121,7 @@ export class LogProducers {
         await saveStartSnapshot(core, start, snapshot)
         deps.onChange()
       }
-      await markProducersRestored(deps, producers)
+      await markProducersRepaired(deps, producers)
     })
   }
 }

@@ -8,7 +8,7 @@ import { firstHeld, type CleanupPlan } from './cleanup/plan.ts'
 import { NOT_SEARCHED, type SearchableTier } from './cleanup/tier-expiry.ts'
 import type { LogCore } from './log-core.ts'
 import { removeOldSnapshots } from './producer/producer-snapshots.ts'
-import { mirrorStartSnapshot } from './producer/start-snapshot.ts'
+import { duplicateStartSnapshot } from './producer/start-snapshot.ts'
 import { localNewestMs, type RetentionInput } from './retention.ts'
 import type { LogTier } from './tier/log-tier.ts'
 
@@ -208,7 +208,7 @@ export class LogRetention {
     const unsavedSnapshot = await core.durability.prepareRetirement(start)
     // Recovery takes a missing first segment for a lost one, unless the stored log start offset explains it.
     if (!(await core.durability.saveStartBeforeRetirement(start))) return core.deps.onChange()
-    if (unsavedSnapshot === undefined) await mirrorStartSnapshot(core, start)
+    if (unsavedSnapshot === undefined) await duplicateStartSnapshot(core, start)
     await removeOldSnapshots(core.deps, start)
     assert(
       start <= core.localStartOffset && start === core.segments.all[count]!.baseOffset,
@@ -223,6 +223,6 @@ export class LogRetention {
     if (unsavedSnapshot === undefined) return
     await core.segments.removeRetired()
     await core.durability.saveStartSnapshot(start, unsavedSnapshot)
-    await mirrorStartSnapshot(core, start)
+    await duplicateStartSnapshot(core, start)
   }
 }

@@ -8,7 +8,7 @@ import { beginClear, endClear } from './clear-marker.ts'
 import type { LogCheckpoint, RemotePart } from './log-checkpoint.ts'
 import type { LogCore } from './log-core.ts'
 import { toCopiedSnapshot } from './producer/copied-snapshot.ts'
-import { markProducersRestored } from './producer/lost-producers.ts'
+import { markProducersRepaired } from './producer/lost-producers.ts'
 import { reloadProducers } from './producer/producer-recovery.ts'
 import { removeSnapshots } from './producer/producer-snapshots.ts'
 import { adoptStartSnapshot } from './producer/start-snapshot.ts'
@@ -154,7 +154,7 @@ export class LogTruncation {
    * The log start offset normally stays the same. If the leader's log starts exactly where this log ends, the log start
    * offset moves to `leaderLogStart`. After a crash, the log is either unchanged or empty.
    */
-  clearForCopy(purgedOffset: number, leaderLogStart = -1, { kind, quarantine }: RemovalOptions = {}): Promise<void> {
+  clearForRebuild(purgedOffset: number, leaderLogStart = -1, { kind, quarantine }: RemovalOptions = {}): Promise<void> {
     const core = this.#core
     return core.runExclusive(async () => {
       if (quarantine !== undefined) await this.#quarantine(core.localStartOffset, quarantine, kind)
@@ -183,7 +183,7 @@ export class LogTruncation {
       if (producers === undefined) return
       const isCopy = ((point.head ?? this.#tier.head)?.lastEpoch ?? Infinity) < core.producers.firstLocalEpoch
       await adoptStartSnapshot(core, isCopy ? toCopiedSnapshot(producers) : producers)
-      if (core.producers.lacksDeletedBatches) await markProducersRestored(core.deps, core.producers)
+      if (core.producers.lacksDeletedBatches) await markProducersRepaired(core.deps, core.producers)
     })
   }
 

@@ -196,7 +196,7 @@ export class PartitionLog {
     // Corrupt batches may have been skipped when the producer state was rebuilt. A producer's retry of such a batch
     // would not be detected as a duplicate, so appends are rejected until the repair has finished. However, if no
     // replica has a valid copy to repair from, appends are allowed.
-    if (!core.producers.isComplete && !core.corruptRanges.some(({ hasNoCopy }) => hasNoCopy)) {
+    if (!core.producers.isComplete && !core.corruptRanges.some(({ hasNoIntactReplica }) => hasNoIntactReplica)) {
       return err(
         'KAFKA_STORAGE_ERROR',
         'corrupt records at the end of this partition are being repaired',

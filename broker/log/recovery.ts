@@ -314,7 +314,7 @@ async function load(
   let snapshots = await removeSnapshots(deps, (offset) => offset > end, names)
   const hasRemovedFiles = segments.length < opened.length || snapshots.length < snapshotOffsets(names).length
   // After a crash, sync even if the log looks intact. An interrupted recovery may have deleted segments or snapshots,
-  // which a power loss would otherwise restore next to new batches.
+  // which a power loss would otherwise bring back next to new batches.
   if (!hints.clean || hasRemovedFiles) await deps.disk.syncDir(deps.dir)
   if (segments.length === 0 || end < hints.logStartOffset) {
     for (const segment of segments) await segment.remove()

@@ -1,4 +1,4 @@
-// Makes a truncation durable before new batches reuse its offsets. Otherwise a power loss could restore the removed
+// Makes a truncation durable before new batches reuse its offsets. Otherwise a power loss could bring back the removed
 // batches below a newer high watermark, or mix them with the new ones.
 //
 // Recovery does not sync a log that ends at its recovery point, which a truncated log does. A marker file therefore

@@ -65,7 +65,7 @@ export interface ReplicaManagerDependencies {
   /** See `BrokerLifecycle.sendHeartbeatIfOverdue`. */
   sendHeartbeatIfOverdue(): void
   /**
-   * Called when a replica's log has failed or cannot accept records. The replica leaves the ISR until `restore` brings
+   * Called when a replica's log has failed or cannot accept records. The replica leaves the ISR until `reopen` brings
    * it back.
    */
   onReplicaFailed(replica: FailedReplica): void
@@ -92,7 +92,7 @@ export class ReplicaManager {
   /** The number of partitions that this broker leads, keyed by topic ID. */
   readonly #ledCounts = new Map<string, number>()
   readonly #followers = new Map<number, ReplicaFollower>()
-  /** Serializes metadata changes and replica restorations. */
+  /** Serializes metadata changes and the reopening of failed logs. */
   readonly #changes = new SerialQueue()
   /** The metadata image that has been applied to the partitions, or is being applied. */
   #image: MetadataImage = EMPTY_IMAGE
@@ -285,7 +285,7 @@ export class ReplicaManager {
    * Reopens the log of a failed replica. The replica resumes its role as leader or follower once the partition's leader
    * epoch is at least `leaderEpoch`. Resolves with the error if the log cannot be opened.
    */
-  async restore(replica: ReplicaName, leaderEpoch: number): Promise<DiskError | undefined> {
+  async reopen(replica: ReplicaName, leaderEpoch: number): Promise<DiskError | undefined> {
     const before = this.#roleOfFailed(replica)
     if (before === undefined) return undefined
     try {
@@ -435,7 +435,7 @@ export class ReplicaManager {
     if (log === undefined) return undefined
     const { topic, topicId, partition: index } = change
     const configs = this.#configs.of(topicId, image)
-    // The configuration may have changed since `restore` reopened a failed log.
+    // The configuration may have changed since `reopen` opened a failed log.
     log.setConfig(this.#configs.logOf(topicId, index, image))
     const partition = new Partition({
       topicId,
@@ -471,7 +471,7 @@ export class ReplicaManager {
       await partition.transitions.idle()
       hasConflict = moved && partition.conflict !== undefined
       // If a disk error prevents the quarantine, the directory is set aside below.
-      if (hasConflict) await partition.log.truncation.clearForCopy(0, -1, this.#beginDiscard(partition))
+      if (hasConflict) await partition.log.truncation.clearForRebuild(0, -1, this.#beginDiscard(partition))
       const byIndex = this.#hosted.get(change.topicId)
       byIndex?.delete(change.partition)
       this.#hostedList = undefined

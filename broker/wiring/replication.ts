@@ -23,7 +23,7 @@ import type { ValidateBatch } from '../replica/produce/validation-queue.ts'
 import { recompressInline } from './compression-thread.ts'
 import type { ClusterMembership } from './membership.ts'
 
-const COPY_TIMEOUT_MS = 3_000
+const REPAIR_READ_TIMEOUT_MS = 3_000
 
 export interface Replication {
   readonly replicas: ReplicaManager
@@ -57,7 +57,7 @@ export function createReplication(
     brokerEpochOf: (id) => image().brokers.get(id)?.epoch ?? -1
   })
   // `failedReplicas` and the replica manager depend on each other, because the manager both reports failed replicas and
-  // restores them.
+  // reopens them.
   const failedReplicas = new FailedReplicas({
     brokerId,
     clock,
@@ -66,7 +66,7 @@ export function createReplication(
     link,
     brokerEpoch,
     isOffline: (replica) => replicas.isOffline(replica),
-    restore: (replica, leaderEpoch) => replicas.restore(replica, leaderEpoch)
+    reopen: (replica, leaderEpoch) => replicas.reopen(replica, leaderEpoch)
   })
   const replicas: ReplicaManager = new ReplicaManager({
     brokerId,
@@ -126,8 +126,8 @@ function createRepairs(
       const leader = partitionOf(image(), topicId, index)?.leader ?? -1
       return leader < 0 || leader === brokerId ? undefined : leader
     },
-    readCopy: (id, request) =>
-      brokerCalls.call(id, methods.replica.readCopy, request, { principal: NODE, timeoutMs: COPY_TIMEOUT_MS })
+    readReplica: (id, request) =>
+      brokerCalls.call(id, methods.replica.readCopy, request, { principal: NODE, timeoutMs: REPAIR_READ_TIMEOUT_MS })
   }
   const repairs = new Repairs(sources)
   const reportMissingRecords = createMissingRecordsReporter({ brokerId, timers, link, brokerEpoch, image })
@@ -140,7 +140,10 @@ function createRepairs(
     partitionOf: (topicId, index) => partitionOf(image(), topicId, index),
     minIsrOf: (topicId, index) => replicas.partition(topicId, index)?.minIsr ?? 1,
     readProducers: (id, request) =>
-      brokerCalls.call(id, methods.replica.readProducers, request, { principal: NODE, timeoutMs: COPY_TIMEOUT_MS })
+      brokerCalls.call(id, methods.replica.readProducers, request, {
+        principal: NODE,
+        timeoutMs: REPAIR_READ_TIMEOUT_MS
+      })
   })
   replicas.preparations.all.push(
     outcomePreparation({
@@ -153,7 +156,7 @@ function createRepairs(
       readMissedMarkers: (id, request) =>
         brokerCalls.call(id, methods.replica.readMissedMarkers, request, {
           principal: NODE,
-          timeoutMs: COPY_TIMEOUT_MS
+          timeoutMs: REPAIR_READ_TIMEOUT_MS
         })
     })
   )

@@ -2,7 +2,7 @@
 // docs/internals/remote-storage.md. The assertions compare only keys and bounds, so no content of a bucket can fail them.
 
 import { parseMarkerKey, sequenceOfBackupKey } from '../../../src/lib/archive/backup/keys.ts'
-import { originalKey } from '../../../src/lib/archive/copies.ts'
+import { originalKey } from '../../../src/lib/archive/duplicates.ts'
 import { archiveIdOf, parseTierKey, probePrefix, tierPrefix } from '../../../src/lib/archive/keys.ts'
 import { assert } from '../../../src/lib/base/assert.ts'
 import { isPurged } from '../../../src/lib/metadata/deleted-topics.ts'

@@ -16,7 +16,7 @@ export const DAMAGE_MAX = 1_000
 const EARLIER_POINTS_MAX = 16
 
 export interface PointCheck
-  extends Pick<Walk, 'copies' | 'depth' | 'downloads' | 'pace' | 'pause' | 'skipsBackupOnly' | 'verified'> {
+  extends Pick<Walk, 'duplicates' | 'depth' | 'downloads' | 'pace' | 'pause' | 'skipsBackupOnly' | 'verified'> {
   /** The bucket that has the point. */
   readonly bucket: Bucket
   /** `image` is the point's metadata, which has the URLs of the other archives. */

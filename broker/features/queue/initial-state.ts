@@ -38,7 +38,7 @@ export interface InitialStateDependencies {
 const RETRY_MS = 20
 
 /** `stored` is empty if the group has no position in the partition. */
-export async function restoreStates<Holder>(
+export async function loadStates<Holder>(
   stored: Uint8Array,
   deps: InitialStateDependencies
 ): Promise<Result<RecordStates<Holder>>> {

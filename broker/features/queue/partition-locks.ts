@@ -71,7 +71,7 @@ export class PartitionLocks {
   }
 
   /** Starts the timeouts of the stored locks. The previous leader may have renewed them just before this one loaded. */
-  restore(): void {
+  resume(): void {
     const nowMs = this.#deps.clock.monotonicMs()
     const { lockDurationMs } = this.#partition.settings()
     for (const { lock } of this.#locked) {

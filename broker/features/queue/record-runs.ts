@@ -167,8 +167,8 @@ export function stateOf({ isDead, isScheduled, lock, notBeforeMs }: Run<unknown>
 }
 
 /** `wallToMonotonicMs` is the difference between the monotonic clock and Unix time. */
-export function restoreRuns<Holder>(range: UnfinishedRange, wallToMonotonicMs: number): readonly Run<Holder>[] {
-  const run = restoreRun<Holder>(range, wallToMonotonicMs)
+export function loadRuns<Holder>(range: UnfinishedRange, wallToMonotonicMs: number): readonly Run<Holder>[] {
+  const run = loadRun<Holder>(range, wallToMonotonicMs)
   if (range.keyHashes === undefined || range.keyHashes.length === 1) return [run]
   return range.keyHashes.map((keyHash, index) => ({
     ...run,
@@ -196,7 +196,7 @@ export function storeRuns(runs: readonly Run<unknown>[], wallToMonotonicMs: numb
   return ranges
 }
 
-function restoreRun<Holder>(range: UnfinishedRange, wallToMonotonicMs: number): Run<Holder> {
+function loadRun<Holder>(range: UnfinishedRange, wallToMonotonicMs: number): Run<Holder> {
   const { deliveryCount, lock, notBeforeMs } = range
   return {
     ...newRun<Holder>(range.first, range.last),

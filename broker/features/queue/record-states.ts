@@ -15,7 +15,7 @@ import {
   isLocked,
   newRun,
   REJECTED,
-  restoreRuns,
+  loadRuns,
   sizeOf,
   stateOf,
   storeRuns,
@@ -92,7 +92,7 @@ export class RecordStates<Holder> {
     this.deadLetters = deadLetters
     this.isWorkerQueue = isWorkerQueue === true
     this.losses = losses
-    this.#runs = unfinished.flatMap((range) => restoreRuns<Holder>(range, wallToMonotonicMs))
+    this.#runs = unfinished.flatMap((range) => loadRuns<Holder>(range, wallToMonotonicMs))
     this.#normalize()
   }
 

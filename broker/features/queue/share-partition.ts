@@ -17,11 +17,11 @@ import { BatchReader, type BatchCache } from './batch-reader.ts'
 import type { DeadJobs } from './dead/dead-jobs.ts'
 import { DeadRecords } from './dead/dead-records.ts'
 import type { DeadLetterDependencies } from './dead/letter-writer.ts'
-import { restoreRead } from './dead/restored-read.ts'
+import { fillInRedriven } from './dead/redriven-read.ts'
 import type { DecodeDependencies } from './decoded-batch.ts'
 import { delayLimitsOf } from '../../replica/produce/delay-limit.ts'
 import type { LoadedHolds } from './hold/loaded-holds.ts'
-import { restoreStates } from './initial-state.ts'
+import { loadStates } from './initial-state.ts'
 import type { RecordJobLoss } from './job-loss-recorder.ts'
 import type { JobView } from './jobs/job-view.ts'
 import { LossReporter } from './loss-reporter.ts'
@@ -288,7 +288,7 @@ export class SharePartition {
     const stored = await this.#writer.open()
     if (stored === undefined) return
     const { autoOffsetReset, isHoldEnabled } = this.#deps.settingsOf(this.#groupId, protocol === 'grpc')
-    const states = await restoreStates<Holder>(stored, {
+    const states = await loadStates<Holder>(stored, {
       partition: this.#partition,
       reset: autoOffsetReset,
       stateLosses: stateLossesOf(this.#deps.image(), this.#groupId),
@@ -310,7 +310,7 @@ export class SharePartition {
     if (this.#states.isWorkerQueue) this.#deps.jobTopics.markEventually(this.id.topicId)
     this.#schedule.start(states.value, hadDelays)
     this.#dead.start(states.value)
-    this.#locks.restore()
+    this.#locks.resume()
     this.#afterChange(true)
     this.#endLoading()
   }
@@ -606,7 +606,7 @@ export class SharePartition {
       this.#unreadable.noteDownload(offset, outcome.download)
       return undefined
     }
-    if (jobs.redriven.size > 0) outcome = await restoreRead(this.#deps.letters, jobs, offset, outcome)
+    if (jobs.redriven.size > 0) outcome = await fillInRedriven(this.#deps.letters, jobs, offset, outcome)
     if (defersDownload) this.#unreadable.noteFailure(offset, outcome)
     return this.isClosed ? undefined : outcome
   }

@@ -110,8 +110,8 @@ export class ClassicGroup implements Group, ClassicGroupView {
     })
   }
 
-  /** Restores a group from its stored record. The members keep their generation and assignments. */
-  static restore(deps: ClassicGroupDependencies, id: string, saved: ClassicGroupRecord): ClassicGroup {
+  /** Creates a group from its stored record. The members keep their generation and assignments. */
+  static fromRecord(deps: ClassicGroupDependencies, id: string, saved: ClassicGroupRecord): ClassicGroup {
     const group = new ClassicGroup(deps, id)
     group.#isSaved = true
     group.#generation = saved.generation

@@ -61,7 +61,7 @@ export function newMember(id: string, request: ClassicJoinRequest, client: Group
   }
 }
 
-/** Restores a member from its group's record, which stores only the metadata of the selected protocol. */
+/** Creates a member from its group's record, which stores only the metadata of the selected protocol. */
 export function memberFromRecord(from: ClassicMemberRecord, protocol: string | null): ClassicMember {
   return {
     id: from.memberId,

@@ -143,7 +143,7 @@ export class ConsumerGroup implements Group {
 
   /** Starts the group after its records are replayed. Every member gets a full session timeout to reconnect. */
   start(): void {
-    for (const member of this.#state.members.values()) this.#liveness.restore(member)
+    for (const member of this.#state.members.values()) this.#liveness.resume(member)
     if (this.#state.members.size > 0 && this.#state.epoch > this.#state.assignmentEpoch) this.#assignLater(0)
   }
 

@@ -68,7 +68,7 @@ export class MemberLiveness {
   }
 
   /** Starts the timeouts of a member that was loaded from the log or migrated from a classic group. */
-  restore(member: ConsumerMember): void {
+  resume(member: ConsumerMember): void {
     const live = this.#liveMember(member)
     // The previous coordinator may have been the subscriber's entry broker. The log does not have a stream's timeout.
     if (member.metadata.clientId.startsWith(SUBSCRIBER_CLIENT_ID_PREFIX))

@@ -13,7 +13,7 @@ import { tierStateFor } from '../../replica/replication/follower-restart.ts'
 import { checkPosition, FollowerStream, subscriptionFault } from '../../replica/replication/follower-stream.ts'
 import type { Push } from '../../replica/push-policy.ts'
 import { readProducers } from '../../replica/recovery/producer-repairs.ts'
-import { readCopy } from '../../replica/recovery/read-copy.ts'
+import { readReplica } from '../../replica/recovery/replica-read.ts'
 import type { ReplicationThrottle } from '../../replica/replication/replication-throttle.ts'
 import { statusOf } from '../../../src/lib/rpc/status-codec.ts'
 
@@ -50,7 +50,7 @@ export function replicaService(deps: ReplicaServiceDependencies): readonly Handl
       serve(incoming, deps)
     }),
     unary(methods.replica.readCopy, (request) =>
-      readCopy(deps.partition(request.topicId, request.partition)?.log, request)
+      readReplica(deps.partition(request.topicId, request.partition)?.log, request)
     ),
     unary(methods.replica.readProducers, ({ offset, partition, topicId }) =>
       readProducers(deps.partition(topicId, partition), deps.brokerId, offset)

@@ -19,7 +19,7 @@ import {
 import { writeSmallFile } from '../../../src/lib/storage/small-file.ts'
 import { readBytesOrEmpty } from '../../../src/lib/storage/unreadable-file.ts'
 import { worseOf } from '../log-integrity.ts'
-import { writeCopies } from './mirrored-file.ts'
+import { writeDuplicated } from './duplicated-file.ts'
 import { encodeOffsetFile, OFFSET_FILES } from './offset-files.ts'
 
 export interface DataDir {
@@ -161,7 +161,7 @@ export class Checkpoints {
       this.#header = { ...this.#header, sequence: this.#header.sequence + 1 }
       const bytes = encodeReplicaState({ ...this.#header, records: this.#records })
       const { directoryEpoch } = this.#header
-      await writeCopies(this.#deps, REPLICA_STATE_FILES, bytes)
+      await writeDuplicated(this.#deps, REPLICA_STATE_FILES, bytes)
       this.#writtenEpoch = directoryEpoch
       for (const file of REPLICA_STATE_FILES) this.#checksums.set(file, crc32c(bytes))
     })

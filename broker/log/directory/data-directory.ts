@@ -16,7 +16,7 @@ import { Checkpoints } from './checkpoints.ts'
 import { DirPaths } from './dir-paths.ts'
 import { FreeSpace, type FreeSpaceDependencies } from './free-space.ts'
 import { claimDirectory, discardCorruptIdentity, lockDirectory, readCleanShutdown } from './identity.ts'
-import { readCopies } from './mirrored-file.ts'
+import { readDuplicated } from './duplicated-file.ts'
 import { readOffsetFiles } from './offset-files.ts'
 import { Ownership } from './ownership.ts'
 import { isLogDir, PartitionDirs } from './partition-dirs.ts'
@@ -66,7 +66,7 @@ export async function openDataDirectory(options: DataDirectoryOptions): Promise<
   await rejectKafkaDirectory(disk, dir)
   const lock = await lockDirectory(disk, dir)
   try {
-    const { problems, valid } = await readCopies(options, REPLICA_STATE_FILES, decodeReplicaState)
+    const { problems, valid } = await readDuplicated(options, REPLICA_STATE_FILES, decodeReplicaState)
     for (const reason of problems) logger.error('ignoring an unusable copy of the replica state', { reason })
     const [state] = valid.toSorted((a, b) => b.sequence - a.sequence)
     const isStateCorrupt = state === undefined && problems.some((problem) => problem.endsWith(CHECKSUM_MISMATCH))

@@ -1,5 +1,5 @@
 // Holds the lock of a data directory, and tells the loss of the directory from the loss of one of the two files that
-// mark it as this broker's. A single file is restored.
+// mark it as this broker's. A single file is rewritten.
 
 import { SerialQueue } from '../../../src/lib/base/async.ts'
 import { DiskError, type DiskLock } from '../../../src/lib/ports.ts'

@@ -263,7 +263,7 @@ export class PartitionDirs {
 }
 
 /** Rewrites the partition.metadata in `dir`, the directory of an open log, if it is missing or corrupt. */
-export async function restoreOwner(
+export async function repairOwner(
   { dir, disk, logger }: Omit<PartitionDirsDependencies, 'random'>,
   topicId: string
 ): Promise<void> {

@@ -17,8 +17,8 @@ export interface ReplicaId {
 
 export interface RetainedDirsDependencies
   extends Pick<DataDirectory, 'checkpoints' | 'dirs' | 'epochJournal' | 'summaries'> {
-  /** See `Journal.restore`. */
-  restoreJournal(name: string): Promise<void>
+  /** See `Journal.settle`. */
+  settleJournal(name: string): Promise<void>
   saveCheckpoints(): Promise<void>
 }
 
@@ -50,7 +50,7 @@ export async function moveAway(deps: RetainedDirsDependencies, replica: ReplicaI
   const retained = retainedDirName(replica)
   await setAsideRevived(deps, replica)
   if (await isInPlace(deps, replica)) {
-    await deps.restoreJournal(name)
+    await deps.settleJournal(name)
     await dirs.setAside(retained, { reason: 'the partition has two directories' })
     checkpoints.set(retained, selfContainedRecord(deps, name, replica.topicId))
     await deps.saveCheckpoints()
@@ -82,7 +82,7 @@ export async function moveBack(deps: RetainedDirsDependencies, replica: ReplicaI
   await setAsideRevived(deps, replica)
   if (await isInPlace(deps, replica)) await dirs.setAside(retained, { reason: 'the partition has two directories' })
   else {
-    await deps.restoreJournal(name)
+    await deps.settleJournal(name)
     await dirs.setAside(name, { reason: 'the directory belongs to another topic id' })
     deps.summaries.delete(name)
     await deps.epochJournal.clear(name)

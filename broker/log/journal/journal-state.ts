@@ -1,5 +1,5 @@
 // Reads the journal state that the previous process left. An outdated state would let a replay overwrite newer bytes, so
-// from feature level 3 on the state file has a mirror.
+// from feature level 3 on the state file has a duplicate.
 
 import { DiskError, type Disk, type Logger } from '../../../src/lib/ports.ts'
 import { JOURNAL_FILES, JOURNAL_STATE_FILES } from '../../../src/lib/storage/file-names.ts'
@@ -10,10 +10,10 @@ import {
   type JournalState
 } from '../../../src/lib/storage/journal-format.ts'
 import { tryRead } from '../../../src/lib/storage/unreadable-file.ts'
-import { readCopies } from '../directory/mirrored-file.ts'
+import { readDuplicated } from '../directory/duplicated-file.ts'
 
-export function stateFileNames(isMirrored: boolean): readonly string[] {
-  return JOURNAL_STATE_FILES.slice(0, isMirrored ? 2 : 1)
+export function stateFileNames(isDuplicated: boolean): readonly string[] {
+  return JOURNAL_STATE_FILES.slice(0, isDuplicated ? 2 : 1)
 }
 
 /**
@@ -22,10 +22,10 @@ export function stateFileNames(isMirrored: boolean): readonly string[] {
  */
 export async function readJournalState(
   deps: { readonly dir: string; readonly disk: Disk; readonly logger: Logger },
-  isMirrored: boolean
+  isDuplicated: boolean
 ): Promise<{ readonly state: JournalState | undefined; readonly problem: string | undefined }> {
   const { dir, disk, logger } = deps
-  const { problems, valid } = await readCopies(deps, stateFileNames(isMirrored), decodeJournalState)
+  const { problems, valid } = await readDuplicated(deps, stateFileNames(isDuplicated), decodeJournalState)
   const heads = valid.length > 1 ? await Promise.all(JOURNAL_FILES.map((name) => readHead(disk, `${dir}/${name}`))) : []
   const state = newestJournalState(valid, heads)
   if (state === undefined) return { state, problem: problems[0] }

@@ -1,5 +1,5 @@
 // A broker's write-ahead journal. One write makes the appends of many logs durable. Their segment files are synced
-// later, at a checkpoint, and after a crash a replay restores what the files have lost.
+// later, at a checkpoint, and after a crash a replay rewrites what the files have lost.
 //
 // Invariants (see "The journal" in docs/internals/partition-log.md):
 //   J1  An entry counts as flushed only when its frame is durable.
@@ -92,7 +92,7 @@ export class Journal {
     this.#isEnabled = this.#deps.bytesMax > 0
   }
 
-  /** Call it when `isMirrored` has changed. Rejects with DiskError. */
+  /** Call it when `isDuplicated` has changed. Rejects with DiskError. */
   async saveState(): Promise<void> {
     if (this.#live === undefined || !this.isActive) return
     this.#live.invalidate()
@@ -329,14 +329,14 @@ export class Journal {
    * Must resolve before the log `name` is loaded or created. Any earlier instance of it must be closed. Replays the
    * log's entries if necessary, and makes them obsolete. Rejects with DiskError.
    */
-  async restore(name: string): Promise<void> {
+  async settle(name: string): Promise<void> {
     if (this.#live?.logs.has(name) !== true) return
     await this.#maintenance.run(async () => {
       const live = this.#live
       const log = live?.logs.get(name)
       if (live === undefined || log === undefined) return
       const closed = [...live.logs.values()].filter((other) => other.log?.isOpen !== true)
-      // One replay serves all logs that need it, and one write of the state file serves all that are restored.
+      // One replay serves all logs that need it, and one write of the state file serves all that are settled.
       await (this.isActive ? this.#sync(live, closed) : this.#drain(live))
       if (needsSync(log)) throw log.error!
       if (this.#live === undefined) return
@@ -358,7 +358,7 @@ export class Journal {
     await this.#maintenance.run(async () => {
       if (this.#needsRecovery && (await this.#isEmpty())) this.#needsRecovery = false
       if (!this.#needsRecovery) return
-      const stored = wasShutdownClean ? undefined : await readJournalState(this.#deps, this.#deps.isMirrored())
+      const stored = wasShutdownClean ? undefined : await readJournalState(this.#deps, this.#deps.isDuplicated())
       const state = stored?.state ?? { id: this.#deps.random.id(), firstSequence: 0, firstFile: 0, fences: new Map() }
       const live = new LiveEntries(this.#deps, state, true)
       const { endSequence, logs } = await this.#replay(
@@ -409,7 +409,7 @@ export class Journal {
     this.#unreadableSinceMs = readError === undefined ? undefined : (this.#unreadableSinceMs ?? startMs)
     const isPermanent = startMs - (this.#unreadableSinceMs ?? startMs) >= UNREADABLE_MS_MAX
     // Below feature level 3, elections do not compare logs, so it is safer to keep the logs offline.
-    if (readError !== undefined && !(isPermanent && this.#deps.isMirrored())) throw readError
+    if (readError !== undefined && !(isPermanent && this.#deps.isDuplicated())) throw readError
     this.#unreadableSinceMs = undefined
     const problem =
       knownProblem ?? (missing > 0 ? `${missing} of ${missing + frames} frames are invalid` : readError?.message)

@@ -4,7 +4,7 @@
 import { SerialQueue } from '../../../src/lib/base/async.ts'
 import type { Disk, DiskError } from '../../../src/lib/ports.ts'
 import { encodeJournalState, type JournalState } from '../../../src/lib/storage/journal-format.ts'
-import { writeCopies } from '../directory/mirrored-file.ts'
+import { writeDuplicated } from '../directory/duplicated-file.ts'
 import { stateFileNames } from './journal-state.ts'
 
 /** The interface that the journal needs from a partition log. */
@@ -39,7 +39,7 @@ export interface StateLocation {
   readonly disk: Disk
   readonly dir: string
   /** Returns true from feature level 3 on. */
-  isMirrored(): boolean
+  isDuplicated(): boolean
 }
 
 export class LiveEntries {
@@ -107,7 +107,7 @@ export class LiveEntries {
       const saved = { ...this.#state, fences: new Map(this.#fences) }
       this.#isSaved = true
       try {
-        await writeCopies(this.#location, stateFileNames(this.#location.isMirrored()), encodeJournalState(saved))
+        await writeDuplicated(this.#location, stateFileNames(this.#location.isDuplicated()), encodeJournalState(saved))
       } catch (error) {
         this.#isSaved = false
         throw error
@@ -122,7 +122,7 @@ export class LiveEntries {
   remove(): Promise<void> {
     return this.#saving.run(async () => {
       const { dir, disk } = this.#location
-      for (const name of stateFileNames(this.#location.isMirrored())) await disk.remove(`${dir}/${name}`)
+      for (const name of stateFileNames(this.#location.isDuplicated())) await disk.remove(`${dir}/${name}`)
       await disk.syncDir(dir)
       this.#isRemoved = true
       this.#logs.clear()

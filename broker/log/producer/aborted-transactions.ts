@@ -186,7 +186,7 @@ export class AbortedTransactions {
   }
 
   /** Rewrites the file of the segment at `base` if its entries in [start, end) are wrong, and resolves with its path. */
-  async restore(location: LogLocation, base: number, start: number, end: number): Promise<string | undefined> {
+  async repair(location: LogLocation, base: number, start: number, end: number): Promise<string | undefined> {
     const expected = this.#all.encode(this.#firstAt(start), this.#firstAt(end))
     if (expected.length === 0) return undefined
     const path = pathOf(location, base)

@@ -19,10 +19,10 @@ export async function markProducersLost({ dir, disk }: LogLocation, producers: P
 }
 
 /** Rejects with DiskError. */
-export async function markProducersRestored({ dir, disk }: LogLocation, producers: ProducerState): Promise<void> {
+export async function markProducersRepaired({ dir, disk }: LogLocation, producers: ProducerState): Promise<void> {
   // The removal of incomplete snapshots must be durable first.
   await disk.syncDir(dir)
   await disk.remove(`${dir}/${LOST_PRODUCERS_FILE}`)
   producers.lacksDeletedBatches = false
-  producers.isAwaitingRestore = false
+  producers.isAwaitingRepair = false
 }

@@ -1,10 +1,10 @@
-// Checks the transaction indexes and producer snapshots of an open log, and restores them from memory. A clean restart
+// Checks the transaction indexes and producer snapshots of an open log, and repairs them from memory. A clean restart
 // never reads these files, so their damage would otherwise accumulate until a crash.
 
 import { readBytesOrEmpty } from '../../../src/lib/storage/unreadable-file.ts'
 import type { LogCore } from '../log-core.ts'
 import { isValidSnapshot, listSnapshots, snapshotPath } from './producer-snapshots.ts'
-import { mirrorStartSnapshot } from './start-snapshot.ts'
+import { duplicateStartSnapshot } from './start-snapshot.ts'
 
 /** The log's lock is held for one file at a time, because flushes wait for it. An I/O error takes the log offline. */
 export async function scrubProducerFiles(core: LogCore): Promise<void> {
@@ -15,13 +15,13 @@ export async function scrubProducerFiles(core: LogCore): Promise<void> {
       const { baseOffset, nextOffset } = segment
       const end = Math.min(nextOffset, producers.snapshotOffset)
       if (!segments.all.includes(segment)) return
-      const path = await producers.aborted.restore(deps, baseOffset, Math.max(baseOffset, core.localStartOffset), end)
+      const path = await producers.aborted.repair(deps, baseOffset, Math.max(baseOffset, core.localStartOffset), end)
       if (path !== undefined) deps.logger.warn('rewriting a missing or corrupt file', { path })
     })
   }
   let offsets: readonly number[] = []
   await core.runExclusive(async () => {
-    await mirrorStartSnapshot(core, segments.all[0]!.baseOffset)
+    await duplicateStartSnapshot(core, segments.all[0]!.baseOffset)
     offsets = await listSnapshots(deps)
   })
   for (const offset of new Set([...offsets, producers.snapshotOffset])) {

@@ -103,7 +103,7 @@ export async function reloadProducers(
   let from = goesBack ? await loadSnapshot(deps, producers, earlier) : newest
   if (from < start && deps.epochJournal.isEnabled) await markProducersLost(deps, producers)
   // The batches between the snapshot and the first segment were deleted, and may have included transaction markers.
-  // Therefore forget all open transactions. Replaying the remaining batches restores those that are still open.
+  // Therefore forget all open transactions. Replaying the remaining batches finds those that are still open.
   // Compaction may likewise have purged the markers that follow an old snapshot.
   const mayLackMarkers = from < Math.min(log.purgedOffset, log.segments.at(-1)!.baseOffset)
   if (from < start || (mayLackMarkers && producers.transactions.firstOffset < from)) {

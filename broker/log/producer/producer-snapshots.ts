@@ -1,14 +1,15 @@
 // Manages the producer snapshot files next to the segments of a log. Each file holds the producer state as of the
-// offset in its name. A snapshot may have a mirror (see start-snapshot.ts), and exists for as long as either file does.
+// offset in its name. A snapshot may have a duplicate (see start-snapshot.ts), and exists for as long as either file
+// does.
 
 import type { NodeClock, Logger } from '../../../src/lib/ports.ts'
 import {
-  MIRROR_SUFFIX,
+  DUPLICATE_SUFFIX,
   offsetFileName,
   offsetsOfFiles,
   originalName,
   SNAPSHOT_SUFFIX,
-  withMirror
+  withDuplicate
 } from '../../../src/lib/storage/file-names.ts'
 import { decodeProducers, snapshotChecksum } from '../../../src/lib/storage/producer-snapshot.ts'
 import type { ProducerChecksums } from '../../../src/lib/storage/replica-state.ts'
@@ -85,7 +86,7 @@ export async function removeSnapshots(
   const present = names ?? (await disk.list(dir))
   const offsets = snapshotOffsets(present)
   for (const offset of offsets.filter(shouldRemove)) {
-    for (const name of withMirror(offsetFileName(offset, SNAPSHOT_SUFFIX))) {
+    for (const name of withDuplicate(offsetFileName(offset, SNAPSHOT_SUFFIX))) {
       if (present.includes(name)) await disk.remove(`${dir}/${name}`)
     }
   }
@@ -110,13 +111,13 @@ export async function loadSnapshot(
   stored?: ProducerChecksums
 ): Promise<number> {
   for (const offset of offsets.toReversed()) {
-    for (const path of withMirror(snapshotPath(deps, offset))) {
+    for (const path of withDuplicate(snapshotPath(deps, offset))) {
       const bytes = await readBytesOrEmpty(deps.disk, path)
       if (bytes === undefined) continue
       const checksum = snapshotChecksum(bytes)
-      // A mirror describes only committed batches, so no version of it is obsolete.
+      // A duplicate describes only committed batches, so no version of it is obsolete.
       const isOther =
-        !path.endsWith(MIRROR_SUFFIX) &&
+        !path.endsWith(DUPLICATE_SUFFIX) &&
         stored?.snapshotOffset === offset &&
         ![-1, checksum].includes(stored.snapshotChecksum)
       const problem = isOther

@@ -124,7 +124,7 @@ export class ProducerState implements TableMember {
   /** True if the state was rebuilt without a snapshot of the deleted batches. `clear` and `load` do not reset it. */
   lacksDeletedBatches = false
   /** While this is true, `check` rejects every batch that has a sequence number, because it could be a retry. */
-  isAwaitingRestore = false
+  isAwaitingRepair = false
   /** Transaction outcomes are unknown from this offset onward, because a replay skipped corrupt batches. */
   #unknownFrom: number | undefined
 
@@ -309,7 +309,7 @@ export class ProducerState implements TableMember {
     const id = producerId(bytes, at)
     if (id < 0 || isControl(bytes, at)) return APPEND
     const first = baseSequence(bytes, at)
-    if (this.isAwaitingRestore && first >= 0) {
+    if (this.isAwaitingRepair && first >= 0) {
       this.expectRetry(bytes, at, nowMs)
       return err('KAFKA_STORAGE_ERROR', 'the producer state is being restored from another replica', 'retry')
     }

@@ -3,7 +3,7 @@
 // are lost, only another replica can help; see lost-producers.ts.
 
 import { isOutOfSpace } from '../../../src/lib/ports.ts'
-import { MIRROR_SUFFIX, withMirror } from '../../../src/lib/storage/file-names.ts'
+import { DUPLICATE_SUFFIX, withDuplicate } from '../../../src/lib/storage/file-names.ts'
 import { decodeProducers, snapshotChecksum } from '../../../src/lib/storage/producer-snapshot.ts'
 import { writeSmallFile } from '../../../src/lib/storage/small-file.ts'
 import { readBytesOrEmpty } from '../../../src/lib/storage/unreadable-file.ts'
@@ -21,21 +21,21 @@ export async function adoptStartSnapshot(core: LogCore, snapshot: Uint8Array): P
 
 export async function saveStartSnapshot(core: LogCore, start: number, snapshot: Uint8Array): Promise<void> {
   await core.durability.saveStartSnapshot(start, snapshot)
-  await mirrorStartSnapshot(core, start)
+  await duplicateStartSnapshot(core, start)
 }
 
 /**
- * Writes the missing or corrupt copies of the snapshot at `start`, and deletes other mirrors. On a full disk, the
+ * Writes the missing or corrupt copies of the snapshot at `start`, and deletes other duplicates. On a full disk, the
  * scrubber does so later. The caller must hold the log's lock. Rejects with DiskError.
  */
-export async function mirrorStartSnapshot(core: LogCore, start: number): Promise<void> {
+export async function duplicateStartSnapshot(core: LogCore, start: number): Promise<void> {
   const { dir, disk, epochJournal, logger, partition, topic } = core.deps
-  // Below feature level 3, an earlier release could delete the snapshot and leave its mirror.
+  // Below feature level 3, an earlier release could delete the snapshot and leave its duplicate.
   if (start === 0 || !epochJournal.isEnabled) return
   try {
-    const kept = await writeCopies(core, start)
+    const kept = await writeSnapshots(core, start)
     for (const name of await disk.list(dir)) {
-      if (name.endsWith(MIRROR_SUFFIX) && !kept.includes(`${dir}/${name}`)) await disk.remove(`${dir}/${name}`)
+      if (name.endsWith(DUPLICATE_SUFFIX) && !kept.includes(`${dir}/${name}`)) await disk.remove(`${dir}/${name}`)
     }
   } catch (error) {
     if (!isOutOfSpace(error)) throw error
@@ -44,9 +44,9 @@ export async function mirrorStartSnapshot(core: LogCore, start: number): Promise
 }
 
 /** Resolves with the paths of the copies. A snapshot without producers needs none. */
-async function writeCopies(core: LogCore, start: number): Promise<readonly string[]> {
+async function writeSnapshots(core: LogCore, start: number): Promise<readonly string[]> {
   const { deps, producers } = core
-  const paths = withMirror(snapshotPath(deps, start))
+  const paths = withDuplicate(snapshotPath(deps, start))
   const copies: (Uint8Array | undefined)[] = []
   for (const path of paths) copies.push(await readBytesOrEmpty(deps.disk, path))
   const snapshot = copies.find((bytes) => isValidSnapshot(producers, start, bytes)) ?? snapshotFromMemory(core, start)

@@ -16,7 +16,7 @@ import { ProducerState } from '../producer/producer-state.ts'
 import type { SegmentList } from '../segment/segment-list.ts'
 import type { SegmentRead, SegmentReadRequest } from '../segment/segment-reader.ts'
 import type { Segment } from '../segment/segment.ts'
-import { SegmentRepair, type FetchCopy, type SegmentRepairDependencies } from './segment-repair.ts'
+import { SegmentRepair, type FetchFromReplica, type SegmentRepairDependencies } from './segment-repair.ts'
 
 /** The components of the partition log, captured at the start of a scrub or repair call. */
 export interface LogRepairDependencies
@@ -71,7 +71,7 @@ export class LogRepairer {
   }
 
   /** See `SegmentRepair.run`. */
-  async repair(range: CorruptRange, fetch: FetchCopy): Promise<void> {
+  async repair(range: CorruptRange, fetch: FetchFromReplica): Promise<void> {
     const log = this.#log
     const segment = log.segments.find(range.from.offset)
     if (!segment.corruptRanges.includes(range)) return
@@ -186,7 +186,7 @@ export class LogRepairer {
     return this.#log.state.isDiscarded
   }
 
-  #repairOf(segment: Segment, range: CorruptRange, fetch: FetchCopy): SegmentRepair {
+  #repairOf(segment: Segment, range: CorruptRange, fetch: FetchFromReplica): SegmentRepair {
     const log = this.#log
     const runExclusive = (act: () => Promise<void> | void) =>
       log.runExclusive(async () => {

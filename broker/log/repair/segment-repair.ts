@@ -1,8 +1,8 @@
-// Replaces the corrupt batches of a segment with copies from another replica while the log stays online.
+// Replaces the corrupt batches of a segment with those of another replica while the log stays online.
 //
-// Replicas are usually identical byte for byte, so the copy is written over the corrupt range in place. If the broker
-// crashes during the write, the remaining corruption is detected again. The segment is rewritten to new files if
-// bytes are missing, a sector is unreadable, or the copy does not match the indexes.
+// Replicas are usually identical byte for byte, so its batches are written over the corrupt range in place. If the
+// broker crashes during the write, the remaining corruption is detected again. The segment is rewritten to new files if
+// bytes are missing, a sector is unreadable, or its batches do not match the indexes.
 
 import {
   baseOffset as batchBaseOffset,
@@ -27,11 +27,11 @@ import type { FilePool } from '../segment/file-pool.ts'
 import type { LogCompaction } from '../compaction/log-compaction.ts'
 import type { Segment } from '../segment/segment.ts'
 
-const COPY_BYTES = 1024 * 1024
+const REPAIR_READ_BYTES = 1024 * 1024
 /** Positions in the offset index are signed 32-bit integers for Kafka's tools. */
 const SEGMENT_BYTES_MAX = 2 ** 31 - 1
 
-export interface CopyRequest {
+export interface ReplicaReadRequest {
   readonly offset: number
   readonly endOffset: number
   /**
@@ -40,12 +40,12 @@ export interface CopyRequest {
    */
   readonly leaderEpoch: number
   /**
-   * The replica that provides the copy must have compacted its log up to this offset. Otherwise the copy could bring
+   * The replica that provides the batches must have compacted its log up to this offset. Otherwise they could bring
    * back deleted keys or aborted records after this log has purged their tombstones and markers.
    */
   readonly minCleanedOffset: number
   /**
-   * If set, the copy must have all tombstones and markers from this offset onward, because this log or a follower
+   * If set, the replica must have all tombstones and markers from this offset onward, because this log or a follower
    * may still have the records that they apply to.
    */
   readonly maxPurgedOffset?: number | undefined
@@ -53,9 +53,9 @@ export interface CopyRequest {
 
 /**
  * Fetches the first batches of an offset range from another replica. Resolves with empty bytes if compaction removed
- * all batches in the range, and with undefined if no replica has a valid copy.
+ * all batches in the range, and with undefined if no replica has valid batches.
  */
-export type FetchCopy = (request: CopyRequest) => Promise<Uint8Array | undefined>
+export type FetchFromReplica = (request: ReplicaReadRequest) => Promise<Uint8Array | undefined>
 
 /** The operations that a segment repair needs from the partition log. */
 export interface SegmentRepairDependencies {
@@ -75,8 +75,8 @@ export interface SegmentRepairDependencies {
   readonly compaction: LogCompaction
 }
 
-/** What a first pass over the copy of a range has found. */
-interface CopySurvey {
+/** What a first pass over another replica's batches for a range has found. */
+interface ReplicaSurvey {
   readonly sizeBytes: number
   readonly isSameSize: boolean
   readonly matchesIndexes: boolean
@@ -86,11 +86,11 @@ interface CopySurvey {
 export class SegmentRepair {
   readonly #segment: Segment
   readonly #log: SegmentRepairDependencies
-  readonly #fetch: FetchCopy
-  /** This log lacks the tombstones and markers before this offset, so an identical copy may lack them too. */
+  readonly #fetch: FetchFromReplica
+  /** This log lacks the tombstones and markers before this offset, so an identical replica may lack them too. */
   readonly #maxPurgedOffset: number
 
-  constructor(segment: Segment, log: SegmentRepairDependencies, fetch: FetchCopy) {
+  constructor(segment: Segment, log: SegmentRepairDependencies, fetch: FetchFromReplica) {
     this.#maxPurgedOffset = log.compaction.purgedOffset
     this.#segment = segment
     this.#log = log
@@ -99,19 +99,19 @@ export class SegmentRepair {
 
   /**
    * Repairs one corrupt range. The range may remain corrupt if the log changed during the repair. Rejects with
-   * CorruptRangeError if no replica has a valid copy, and with DiskError on an I/O failure.
+   * CorruptRangeError if no replica has valid batches, and with DiskError on an I/O failure.
    */
   async run(range: CorruptRange): Promise<void> {
     const segment = this.#segment
     const { compaction } = this.#log
     const survey = await this.#survey(range)
-    // Only compaction can make a copy differ from the original batches, which a socket may still refer to.
+    // Only compaction can make a replica's batches differ from the original batches, which a socket may still refer to.
     const mayChangeSentBytes = segment.wasSentFromCache && compaction.isEnabled
     if (survey.isSameSize && survey.matchesIndexes && !segment.hasReadErrors && !mayChangeSentBytes) {
       await compaction.markDirtyFrom(range.from.offset)
       return this.#overwrite(range)
     }
-    const surveys = new Map<CorruptRange, CopySurvey>()
+    const surveys = new Map<CorruptRange, ReplicaSurvey>()
     let { sizeBytes } = segment
     for (const one of segment.corruptRanges) {
       surveys.set(one, one === range ? survey : await this.#survey(one))
@@ -123,8 +123,8 @@ export class SegmentRepair {
     await compaction.runInsteadOfPass(() => this.#rewrite(surveys))
   }
 
-  /** Rejects with CorruptRangeError unless there is a copy that has the same size, or all tombstones and markers. */
-  async #survey(range: CorruptRange, mayBePurged = true): Promise<CopySurvey> {
+  /** Rejects with CorruptRangeError unless a replica's batches have the same size, or all tombstones and markers. */
+  async #survey(range: CorruptRange, mayBePurged = true): Promise<ReplicaSurvey> {
     const segment = this.#segment
     const { gaps } = segment
     let { offset } = range.from
@@ -134,7 +134,7 @@ export class SegmentRepair {
     let hasPadding = false
     let hasMarkers = false
     const nextBaseOffset = () => whenCached(() => baseOffsetAfter(offset, gaps))
-    for await (const bytes of this.#fetchCopy(range, mayBePurged)) {
+    for await (const bytes of this.#fetchFromReplica(range, mayBePurged)) {
       sizeBytes += bytes.length
       for (let at = 0; at < bytes.length; at += batchBytes(bytes, at)) {
         matchesGaps &&= batchBaseOffset(bytes, at) === (await nextBaseOffset())
@@ -157,7 +157,7 @@ export class SegmentRepair {
   async #overwrite(range: CorruptRange): Promise<void> {
     const segment = this.#segment
     let { position } = range.from
-    for await (const bytes of this.#fetchCopy(range, true)) {
+    for await (const bytes of this.#fetchFromReplica(range, true)) {
       if (position + bytes.length > range.to.position) return
       await this.#log.runExclusive(async () => {
         await segment.prepareOverwrite(position, bytes.length)
@@ -172,7 +172,7 @@ export class SegmentRepair {
     })
   }
 
-  async #rewrite(surveys: ReadonlyMap<CorruptRange, CopySurvey>): Promise<void> {
+  async #rewrite(surveys: ReadonlyMap<CorruptRange, ReplicaSurvey>): Promise<void> {
     await this.#log.seal()
     const segment = this.#segment
     const { baseOffset, generation, nextOffset: endOffset } = segment
@@ -187,12 +187,16 @@ export class SegmentRepair {
       for (let offset = baseOffset; offset < endOffset && isUnchanged(); ) {
         const range = segment.corruptRanges.find(({ from }) => from.offset === offset)
         if (range === undefined) {
-          const read = await segment.read({ offset, endOffset, maxBytes: COPY_BYTES, atLeastOneBatch: true }, epochs)
+          const read = await segment.read(
+            { offset, endOffset, maxBytes: REPAIR_READ_BYTES, atLeastOneBatch: true },
+            epochs
+          )
           if (read.bytes.length === 0) return await fresh.remove()
           await add(read.bytes)
           offset = read.nextOffset
         } else {
-          for await (const bytes of this.#fetchCopy(range, surveys.get(range)?.isSameSize === true)) await add(bytes)
+          for await (const bytes of this.#fetchFromReplica(range, surveys.get(range)?.isSameSize === true))
+            await add(bytes)
           offset = range.to.offset
         }
       }
@@ -208,7 +212,7 @@ export class SegmentRepair {
   }
 
   /** Fetches and validates the batches that replace a corrupt range. */
-  async *#fetchCopy(range: CorruptRange, mayBePurged: boolean): AsyncIterable<Uint8Array> {
+  async *#fetchFromReplica(range: CorruptRange, mayBePurged: boolean): AsyncIterable<Uint8Array> {
     const { compaction, epochs, logStartOffset } = this.#log
     const endOffset = range.to.offset
     const leaderEpoch = epochs.epochAt(endOffset - 1)

@@ -28,8 +28,8 @@ export interface CorruptRange {
   /** The exclusive end of the range. */
   readonly to: BatchBoundary
   readonly reason: string
-  /** True if a repair attempt found that no other replica has a valid copy. */
-  hasNoCopy?: boolean
+  /** True if a repair attempt found that no other replica has the range intact. */
+  hasNoIntactReplica?: boolean
 }
 
 /** Thrown when a read starts within a corrupt range. */

@@ -1,4 +1,4 @@
-// Restores the in-memory state of one segment. If the indexes can be trusted, only the last batches are read. Otherwise
+// Rebuilds the in-memory state of one segment. If the indexes can be trusted, only the last batches are read. Otherwise
 // the file is scanned, a torn tail is truncated, and the indexes are rebuilt. The functions in this module reject with
 // DiskError.
 

@@ -165,7 +165,7 @@ export class Segment {
     )
   }
 
-  /** Restores a segment from its clean-shutdown `summary` without accessing its files. */
+  /** Creates a segment from its clean-shutdown `summary` without accessing its files. */
   static fromSummary(options: SegmentOptions, summary: SegmentSummary): Segment {
     const { baseOffset: _base, sizeBytes, indexBytes, timeIndexBytes, ...known } = summary
     const sizes = [sizeBytes, indexBytes, timeIndexBytes]

@@ -10,8 +10,8 @@ import type { LogCore } from '../log-core.ts'
 import { readUploaded } from './tiered-reads.ts'
 
 /** Other repairs wait for a copy. A slower download still finishes into the cache, for the next attempt. */
-const COPY_TIMEOUT_MS = 3_000
-const COPY_BYTES = 1024 * 1024
+const REPAIR_READ_TIMEOUT_MS = 3_000
+const REPAIR_READ_BYTES = 1024 * 1024
 /** A backlog is confirmed and deleted in steps, so that a failed request repeats little. */
 const CONFIRM_SEGMENTS = 32
 const CONFIRM_BYTES = 128 * 1024 * 1024
@@ -157,10 +157,10 @@ export class LogTier {
   }
 
   /** Reads the bucket's copy of the first batches of a range, if it has one. Rejects with RemoteReadError. */
-  async readCopy(offset: number, endOffset: number): Promise<Uint8Array | undefined> {
+  async readForRepair(offset: number, endOffset: number): Promise<Uint8Array | undefined> {
     if (offset >= this.endOffset || offset < this.head!.startOffset || !this.contains(this.head!)) return undefined
-    const request = { offset, endOffset, maxBytes: COPY_BYTES, atLeastOneBatch: true }
-    const { bytes } = await readUploaded(this.#core, request, COPY_TIMEOUT_MS)
+    const request = { offset, endOffset, maxBytes: REPAIR_READ_BYTES, atLeastOneBatch: true }
+    const { bytes } = await readUploaded(this.#core, request, REPAIR_READ_TIMEOUT_MS)
     return bytes.length > 0 ? bytes : undefined
   }
 

@@ -21,7 +21,7 @@ export function bucketFault(message: string): Fault {
  */
 function corruptionFault(topic: string, partition: number, { range, message }: CorruptRangeError): Fault {
   const prefix = `${topic}-${partition}: ${message}`
-  return range.hasNoCopy === true
+  return range.hasNoIntactReplica === true
     ? fault(
         'CORRUPT_MESSAGE',
         `${prefix}, and no replica has an intact copy`,
@@ -54,5 +54,7 @@ export function unreadableEndOf(error: unknown): number | 'tier' | undefined {
 
 /** Returns the offset at which reading can resume, if `error` reports corrupt records of which no replica has a copy. */
 export function offsetAfterUnrepairable(error: unknown): number | undefined {
-  return error instanceof CorruptRangeError && error.range.hasNoCopy === true ? error.range.to.offset : undefined
+  return error instanceof CorruptRangeError && error.range.hasNoIntactReplica === true
+    ? error.range.to.offset
+    : undefined
 }

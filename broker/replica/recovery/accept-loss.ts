@@ -135,7 +135,7 @@ async function acceptOnLeader(
 async function checkIntact({ index, log, topic }: Partition, offset: number): Promise<void> {
   const name = `${topic}:${index}`
   try {
-    if (offset >= log.logStartOffset) await log.tier.readCopy(offset, log.logEndOffset)
+    if (offset >= log.logStartOffset) await log.tier.readForRepair(offset, log.logEndOffset)
   } catch (error) {
     if (!(error instanceof RemoteReadError)) throw error
     throw weirError(

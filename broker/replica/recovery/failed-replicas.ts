@@ -13,7 +13,7 @@ const REPORT_RETRY_MS = 50
 /** The maximum number of replicas per report. */
 const REPORT_MAX = 1_000
 const RETRY_BACKOFF = { firstMs: 500, maxMs: 8_000 }
-/** The backoff is reset once a restored replica has been online for this long. */
+/** The backoff is reset once a reopened replica has been online for this long. */
 const STABLE_MS = 60_000
 
 export interface ReplicaName {
@@ -41,17 +41,17 @@ export interface FailedReplicasDependencies {
    * Reopens the log and returns the replica to service, with a leader epoch of at least `leaderEpoch`. Resolves with
    * the error if the log cannot be opened, in which case the call is retried.
    */
-  restore(replica: ReplicaName, leaderEpoch: number): Promise<DiskError | undefined>
+  reopen(replica: ReplicaName, leaderEpoch: number): Promise<DiskError | undefined>
 }
 
 interface ReplicaFailure {
   readonly replica: FailedReplica
-  /** If the reopened log fails again while the replica is being restored, the new failures are collected here. */
+  /** If the reopened log fails again while the replica is being reopened, the new failures are collected here. */
   readonly laterFailures: FailedReplica[]
-  /** The number of recent attempts to restore the replica, which determines the backoff. */
+  /** The number of recent attempts to reopen the replica, which determines the backoff. */
   attempts: number
   /** The monotonic time at which the replica came back online, or undefined if it is still offline. */
-  restoredMs: number | undefined
+  reopenedMs: number | undefined
 }
 
 export class FailedReplicas {
@@ -68,24 +68,24 @@ export class FailedReplicas {
   /** The number of replicas that are still offline. */
   get count(): number {
     let count = 0
-    for (const { restoredMs } of this.#failed.values()) if (restoredMs === undefined) count++
+    for (const { reopenedMs } of this.#failed.values()) if (reopenedMs === undefined) count++
     return count
   }
 
-  /** Records a failure. If the replica is currently being restored, the failure is handled after the restoration. */
+  /** Records a failure. If the replica is currently being reopened, the failure is handled after that attempt. */
   add(replica: FailedReplica): void {
     if (this.#closed) return
     const key = keyOf(replica)
     const known = this.#failed.get(key)
-    if (known !== undefined && known.restoredMs === undefined) {
+    if (known !== undefined && known.reopenedMs === undefined) {
       known.laterFailures.push(replica)
       return
     }
-    const isOld = known?.restoredMs === undefined || this.#deps.clock.monotonicMs() - known.restoredMs > STABLE_MS
+    const isOld = known?.reopenedMs === undefined || this.#deps.clock.monotonicMs() - known.reopenedMs > STABLE_MS
     const failed: ReplicaFailure = {
       replica,
       laterFailures: [],
-      restoredMs: undefined,
+      reopenedMs: undefined,
       attempts: isOld ? 0 : known.attempts + 1
     }
     this.#failed.set(key, failed)
@@ -115,7 +115,7 @@ export class FailedReplicas {
         const leaderEpoch = leaderEpochs[index] ?? -1
         // An epoch of -1 means that the replica is no longer assigned to this broker.
         if (leaderEpoch < 0) void this.#awaitRemoval(failed)
-        else void this.#restore(failed, leaderEpoch)
+        else void this.#reopen(failed, leaderEpoch)
       }
     }
     this.#reporting = false
@@ -156,7 +156,7 @@ export class FailedReplicas {
    * Reopens the log, retrying with backoff. The replica may have lost records that it acknowledged, so this runs only
    * after the controller has confirmed that it knows about the failure.
    */
-  async #restore(failed: ReplicaFailure, leaderEpoch: number): Promise<void> {
+  async #reopen(failed: ReplicaFailure, leaderEpoch: number): Promise<void> {
     const { topic, partition } = failed.replica
     let loggedCode = ''
     for (;;) {
@@ -164,7 +164,7 @@ export class FailedReplicas {
       if (this.#closed) return
       // Discard duplicate reports of the original failure.
       failed.laterFailures.length = 0
-      const error = await this.#deps.restore(failed.replica, leaderEpoch)
+      const error = await this.#deps.reopen(failed.replica, leaderEpoch)
       if (error === undefined) break
       if (error.code !== loggedCode) {
         this.#deps.logger.error('failed to reopen partition log, retrying', {
@@ -178,7 +178,7 @@ export class FailedReplicas {
       loggedCode = error.code
       failed.attempts++
     }
-    failed.restoredMs = this.#deps.clock.monotonicMs()
+    failed.reopenedMs = this.#deps.clock.monotonicMs()
     const [laterFailure] = failed.laterFailures
     if (laterFailure !== undefined) return this.add(laterFailure)
     this.#deps.logger.info('failed replica is back online', { topic, partition })
@@ -187,8 +187,8 @@ export class FailedReplicas {
 
   #forgetStable(): void {
     const sinceMs = this.#deps.clock.monotonicMs() - STABLE_MS
-    for (const [key, { restoredMs }] of this.#failed) {
-      if (restoredMs !== undefined && restoredMs < sinceMs) this.#failed.delete(key)
+    for (const [key, { reopenedMs }] of this.#failed) {
+      if (reopenedMs !== undefined && reopenedMs < sinceMs) this.#failed.delete(key)
     }
   }
 }

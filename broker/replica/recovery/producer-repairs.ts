@@ -1,4 +1,4 @@
-// Restores the producers of deleted batches from another replica, after a log has lost the snapshots that describe
+// Fetches the producers of deleted batches from another replica, after a log has lost the snapshots that describe
 // them. The log still has all of its records, so it may be elected, and this works in either role.
 
 import { ErrorCode, WeirError, weirError } from '../../../src/lib/base/error-code.ts'
@@ -39,7 +39,7 @@ export class ProducerRepairs {
   add(hosted: HostedLog): void {
     if (hosted.log.producers.lostBefore === undefined || this.#pending.has(hosted)) return
     this.#pending.set(hosted, undefined)
-    hosted.log.producers.setAwaitingRestore(true)
+    hosted.log.producers.setAwaitingRepair(true)
     this.#scheduleRound(0)
   }
 
@@ -78,13 +78,13 @@ export class ProducerRepairs {
       const response = await this.#read(peer, { topicId, partition, offset }, unresponsive)
       if (response?.isLost === false) {
         logger.info('restoring the producers of deleted batches from another replica', { topic, partition, peer })
-        return log.producers.restore(offset, response.snapshot)
+        return log.producers.repair(offset, response.snapshot)
       }
       if (response === undefined) mayHaveThem.push(peer)
     }
     if (mayHaveThem.length > 0) return this.#limitRejection(hosted, mayHaveThem)
     logger.warn('no replica has a producer snapshot of the deleted batches', { topic, partition, offset })
-    await log.producers.restore(offset, undefined)
+    await log.producers.repair(offset, undefined)
   }
 
   async #read(peer: number, request: ReadProducersRequest, unresponsive: Set<number>) {
@@ -112,10 +112,10 @@ export class ProducerRepairs {
       ? (this.#pending.get(hosted) ?? nowMs + REJECT_MS)
       : undefined
     this.#pending.set(hosted, untilMs)
-    if (untilMs === undefined) return log.producers.setAwaitingRestore(true)
+    if (untilMs === undefined) return log.producers.setAwaitingRepair(true)
     if (nowMs < untilMs) return
     this.#pending.set(hosted, Infinity)
-    log.producers.setAwaitingRestore(false)
+    log.producers.setAwaitingRepair(false)
     this.#deps.logger.warn('accepting writes without the producers of deleted batches', { topic, partition })
   }
 }

@@ -11,7 +11,7 @@ import type { DamagedRange, ReadCopyRequest, ReadCopyResponse } from '../../../s
 import { batchBytes, lastOffset } from '../../../src/lib/records/batch.ts'
 import { CorruptRangeError, type CorruptRange } from '../../log/segment/corruption.ts'
 import type { HostedLog } from '../../log/hosted-log.ts'
-import type { CopyRequest } from '../../log/repair/segment-repair.ts'
+import type { ReplicaReadRequest } from '../../log/repair/segment-repair.ts'
 import { RemoteReadError } from '../../log/tier/remote-records.ts'
 
 const RETRY_MS = 1_000
@@ -33,7 +33,7 @@ export interface RepairsDependencies {
   /** Returns the leader of the partition, or undefined if it has none or this broker leads it. */
   otherLeaderOf(topicId: string, partition: number): number | undefined
   /** Reads a range from another broker. Rejects with a WeirError if that broker or its replica is unavailable. */
-  readCopy(brokerId: number, request: ReadCopyRequest): Promise<ReadCopyResponse>
+  readReplica(brokerId: number, request: ReadCopyRequest): Promise<ReadCopyResponse>
 }
 
 export class Repairs {
@@ -61,7 +61,7 @@ export class Repairs {
       .flatMap(([hosted, known]) =>
         [...known.keys()]
           .slice(0, REPORTED_PER_LOG_MAX)
-          .map((corrupt) => ({ ...rangeOf(hosted, corrupt), noGoodCopy: corrupt.hasNoCopy === true }))
+          .map((corrupt) => ({ ...rangeOf(hosted, corrupt), noGoodCopy: corrupt.hasNoIntactReplica === true }))
       )
       .slice(0, REPORTED_MAX)
   }
@@ -170,8 +170,8 @@ export class Repairs {
     const range = rangeOf(hosted, corrupt)
     const unresponsive = new Set<number>()
     const bucket = { isUnavailable: false }
-    const fetchUploaded = ({ endOffset, offset }: CopyRequest) =>
-      hosted.log.tier.readCopy(offset, endOffset).catch((error: unknown) => {
+    const fetchUploaded = ({ endOffset, offset }: ReplicaReadRequest) =>
+      hosted.log.tier.readForRepair(offset, endOffset).catch((error: unknown) => {
         if (!(error instanceof RemoteReadError)) throw error
         bucket.isUnavailable = true
         return undefined
@@ -199,8 +199,8 @@ export class Repairs {
       // Readers must not be told to skip records that the bucket has.
       if (bucket.isUnavailable) return
       const isRetryPending = unresponsive.size > 0 && clock.monotonicMs() - foundMs < UNRESPONSIVE_TIMEOUT_MS
-      if (error.range !== corrupt || corrupt.hasNoCopy === true || isRetryPending) return
-      corrupt.hasNoCopy = true
+      if (error.range !== corrupt || corrupt.hasNoIntactReplica === true || isRetryPending) return
+      corrupt.hasNoIntactReplica = true
       logger.error('no replica has an intact copy of the corrupt records', {
         ...range,
         unanswered: [...unresponsive].join()
@@ -237,18 +237,18 @@ export class Repairs {
     return true
   }
 
-  /** See `FetchCopy`. Brokers that fail to respond are added to `unresponsive` and skipped on later calls. */
+  /** See `FetchFromReplica`. Brokers that fail to respond are added to `unresponsive` and skipped on later calls. */
   async #fetch(
     { partition, topicId }: HostedLog,
-    request: CopyRequest,
+    request: ReplicaReadRequest,
     unresponsive: Set<number>,
     peers = this.#deps.peersOf(topicId, partition)
   ) {
     for (const brokerId of peers) {
       if (unresponsive.has(brokerId) || this.#closed) continue
       try {
-        const copy = await this.#deps.readCopy(brokerId, { topicId, partition, ...request })
-        if (copy.found && (copy.compactionChecked || request.minCleanedOffset === 0)) return copy.batches
+        const response = await this.#deps.readReplica(brokerId, { topicId, partition, ...request })
+        if (response.found && (response.compactionChecked || request.minCleanedOffset === 0)) return response.batches
       } catch (error) {
         if (!(error instanceof WeirError)) throw error
         unresponsive.add(brokerId)

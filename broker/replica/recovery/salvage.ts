@@ -6,7 +6,7 @@ import { ErrorCode, WeirError, weirError } from '../../../src/lib/base/error-cod
 import { lastOffset } from '../../../src/lib/records/batch.ts'
 import { batchesIn } from '../../../src/lib/records/record.ts'
 import type { LossPlan } from '../../log/repair/loss-plan.ts'
-import type { CopyRequest, FetchCopy } from '../../log/repair/segment-repair.ts'
+import type { ReplicaReadRequest, FetchFromReplica } from '../../log/repair/segment-repair.ts'
 import { buildSubstitutes, type LostRange } from '../../log/repair/substitutes.ts'
 import { CorruptRangeError } from '../../log/segment/corruption.ts'
 import type { Partition } from '../partition.ts'
@@ -22,7 +22,7 @@ interface Piece {
   readonly nextOffset: number
 }
 
-export type SalvageDependencies = Pick<RepairsDependencies, 'clock' | 'peersOf' | 'readCopy' | 'timers'>
+export type SalvageDependencies = Pick<RepairsDependencies, 'clock' | 'peersOf' | 'readReplica' | 'timers'>
 
 /** Methods reject with WeirError if a replica does not respond, and with RemoteReadError if the bucket does not. */
 export class Salvage {
@@ -53,7 +53,7 @@ export class Salvage {
   }
 
   /** Returns a source for repairs that supplies the plan's substitutes, and copies everything else. */
-  sourceFor({ overwrites, substitutions }: LossPlan): FetchCopy {
+  sourceFor({ overwrites, substitutions }: LossPlan): FetchFromReplica {
     const all = [...overwrites, ...substitutions].sort((a, b) => a.fromOffset - b.fromOffset)
     return async ({ endOffset, offset }) => {
       while (offset < endOffset) {
@@ -65,7 +65,7 @@ export class Salvage {
         ) {
           return buildSubstitutes(next, this.#partition.log.epochs)
         }
-        const { bytes, nextOffset } = await this.#copy(offset, Math.min(endOffset, next?.fromOffset ?? Infinity))
+        const { bytes, nextOffset } = await this.#readIntact(offset, Math.min(endOffset, next?.fromOffset ?? Infinity))
         if (bytes?.length !== 0) return bytes
         offset = nextOffset
       }
@@ -106,46 +106,46 @@ export class Salvage {
     } catch (error) {
       if (!(error instanceof CorruptRangeError)) throw error
       const endOffset = error.range.to.offset
-      if (offset >= log.localLogStartOffset) return this.#copy(offset, endOffset)
+      if (offset >= log.localLogStartOffset) return this.#readIntact(offset, endOffset)
       return { bytes: new Uint8Array(0), nextOffset: Math.min(endOffset, log.localLogStartOffset) }
     }
   }
 
   /** A lost piece ends wherever a replica's corrupt range or log does, so that the replica can copy whole substitutes. */
-  async #copy(offset: number, endOffset: number): Promise<Piece> {
+  async #readIntact(offset: number, endOffset: number): Promise<Piece> {
     const { index, log, topicId } = this.#partition
     const { purgedOffset } = log.compaction
     const limits = { minCleanedOffset: offset < purgedOffset ? purgedOffset : 0, maxPurgedOffset: offset }
     const peers = this.#deps.peersOf(topicId, index)
     let nextOffset = endOffset
     for (const peer of peers) {
-      const piece = await this.#copyFrom(peer, { offset, endOffset, ...limits })
+      const piece = await this.#readFrom(peer, { offset, endOffset, ...limits })
       if (piece.bytes !== undefined) return piece
       nextOffset = Math.min(nextOffset, piece.nextOffset)
     }
-    const uploaded = await log.tier.readCopy(offset, endOffset)
+    const uploaded = await log.tier.readForRepair(offset, endOffset)
     if (uploaded !== undefined) return pieceOf(uploaded, endOffset)
     for (const peer of purgedOffset < 0 ? [] : peers) {
-      const { bytes } = await this.#copyFrom(peer, { offset, endOffset, minCleanedOffset: 0 })
+      const { bytes } = await this.#readFrom(peer, { offset, endOffset, minCleanedOffset: 0 })
       if (bytes !== undefined) this.unusableCopies.add(peer)
     }
     return { bytes: undefined, nextOffset }
   }
 
-  async #copyFrom(peer: number, request: Omit<CopyRequest, 'leaderEpoch'>): Promise<Piece> {
+  async #readFrom(peer: number, request: Omit<ReplicaReadRequest, 'leaderEpoch'>): Promise<Piece> {
     const { endOffset, offset } = request
     const { batches, corruptEndOffset = endOffset, found, logEndOffset = endOffset } = await this.#call(peer, request)
     if (found) return pieceOf(batches, endOffset)
     if (offset < logEndOffset && logEndOffset < endOffset)
-      return this.#copyFrom(peer, { ...request, endOffset: logEndOffset })
+      return this.#readFrom(peer, { ...request, endOffset: logEndOffset })
     return { bytes: undefined, nextOffset: Math.min(corruptEndOffset, endOffset) }
   }
 
-  async #call(peer: number, request: Omit<CopyRequest, 'leaderEpoch'>) {
+  async #call(peer: number, request: Omit<ReplicaReadRequest, 'leaderEpoch'>) {
     const { image, index: partition, log, topic, topicId } = this.#partition
     try {
       const leaderEpoch = log.epochs.epochAt(request.endOffset - 1)
-      return await this.#deps.readCopy(peer, { topicId, partition, leaderEpoch, ...request })
+      return await this.#deps.readReplica(peer, { topicId, partition, leaderEpoch, ...request })
     } catch (error) {
       if (!(error instanceof WeirError)) throw error
       const others = image.replicas.filter((id) => id !== peer).join()

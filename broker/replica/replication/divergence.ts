@@ -93,7 +93,7 @@ export function truncateDiverged(
   // If the records to be truncated were already compacted, older records with the same keys may be gone, so the log
   // must be rebuilt. Compacted records are truncated only after data loss.
   const lacksRecords = offset < log.compaction.cleanedOffset && !image.isr.includes(brokerId)
-  return lacksRecords ? log.truncation.clearForCopy(0, -1, options) : log.truncation.truncateTo(offset, options)
+  return lacksRecords ? log.truncation.clearForRebuild(0, -1, options) : log.truncation.truncateTo(offset, options)
 }
 
 function removalOptions({ hasBeenInSync, image, log }: Partition, isCommitted: boolean): RemovalOptions {

@@ -544,7 +544,7 @@ export class ReplicaFollower {
       })
     }
     this.#rewrite(followed, () =>
-      log.truncation.clearForCopy(purgedOffset, leaderLogStart, this.#deps.beginDiscard(followed.partition))
+      log.truncation.clearForRebuild(purgedOffset, leaderLogStart, this.#deps.beginDiscard(followed.partition))
     )
   }
 

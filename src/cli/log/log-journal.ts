@@ -14,7 +14,7 @@ import {
 } from '../../lib/storage/journal-format.ts'
 import { scanFrames, type FrameHandler } from '../../lib/storage/journal-scan.ts'
 import type { SegmentPatch } from './log-files.ts'
-import { partitionDirFinder, readCopies } from './log-stored-state.ts'
+import { partitionDirFinder, readDuplicated } from './log-stored-state.ts'
 
 export interface JournalView {
   readonly exists: boolean
@@ -41,7 +41,7 @@ export async function readJournal(dataDir: string): Promise<JournalView> {
 }
 
 async function readOnce(dataDir: string): Promise<JournalView> {
-  const { problems, valid } = readCopies(dataDir, JOURNAL_STATE_FILES, decodeJournalState)
+  const { problems, valid } = readDuplicated(dataDir, JOURNAL_STATE_FILES, decodeJournalState)
   const heads = JOURNAL_FILES.map((name) => readHead(join(dataDir, name)))
   const state = newestJournalState(valid, heads)
   if (state === undefined) {

@@ -39,7 +39,7 @@ const OFFSET_FILES = [
 /** Errors from node:fs are propagated. */
 export function readStoredState(dataDir: string): StoredState {
   const isMarkedClean = existsSync(join(dataDir, CLEAN_SHUTDOWN_FILE))
-  const { problems, valid } = readCopies(dataDir, REPLICA_STATE_FILES, decodeReplicaState)
+  const { problems, valid } = readDuplicated(dataDir, REPLICA_STATE_FILES, decodeReplicaState)
   const [state] = valid.toSorted((a, b) => b.sequence - a.sequence)
   if (state === undefined) {
     return { isClean: isMarkedClean, identity: undefined, records: readOffsetFiles(dataDir), problems }
@@ -65,8 +65,8 @@ export function partitionDirFinder(dataDir: string): (name: string) => string {
   }
 }
 
-/** Decodes the copies of a mirrored file that exist. `decode` returns an error message for an invalid copy. */
-export function readCopies<T extends object>(
+/** Decodes the copies of a duplicated file that exist. `decode` returns an error message for an invalid copy. */
+export function readDuplicated<T extends object>(
   dataDir: string,
   names: readonly string[],
   decode: (bytes: Uint8Array) => T | string

@@ -7,7 +7,7 @@ import { INDEX_FORMAT, type PartitionBackup } from '../../lib/archive/backup/par
 import { readMetadata, readRound } from '../../lib/archive/backup/point.ts'
 import { readSliced } from '../../lib/archive/backup/slices.ts'
 import type { Bucket } from '../../lib/archive/bucket.ts'
-import { otherKey } from '../../lib/archive/copies.ts'
+import { otherKey } from '../../lib/archive/duplicates.ts'
 import { identityKey, readIdentity } from '../../lib/archive/identity.ts'
 import { partKey } from '../../lib/archive/keys.ts'
 import { readNode } from '../../lib/archive/manifest-node.ts'

@@ -3,7 +3,7 @@
 import { groupByKey } from '../base/maps.ts'
 import { ObjectStoreError, type ObjectRange } from '../ports.ts'
 import type { Bucket } from './bucket.ts'
-import { originalKey, otherKey } from './copies.ts'
+import { originalKey, otherKey } from './duplicates.ts'
 import { archiveIdOf, partKey } from './keys.ts'
 import type { ManifestEntry } from './manifest-node.ts'
 import { verifyBytes, type ObjectSource } from './object-ref.ts'
@@ -35,17 +35,17 @@ export interface Batches extends Needed {
   readonly crc: number
 }
 
-/** An original or a copy whose counterpart is intact, so that no record is affected. */
-export interface DamagedCopy extends Pick<Damage, 'key' | 'code'> {
+/** An original or a duplicate whose counterpart is intact, so that no record is affected. */
+export interface RepairableDamage extends Pick<Damage, 'key' | 'code'> {
   /** The bytes that were checked, unless it was the whole object. */
   readonly range: ObjectRange | undefined
   /** Throws ObjectStoreError unless those bytes are intact. */
   readonly verify: (bytes: Uint8Array) => unknown
 }
 
-export interface CopyCheck {
+export interface DuplicateCheck {
   readonly archiveId: string
-  onDamage(damaged: DamagedCopy): Promise<void> | void
+  onDamage(damaged: RepairableDamage): Promise<void> | void
 }
 
 export interface Walk {
@@ -61,8 +61,11 @@ export interface Walk {
   readonly pause?: () => Promise<void>
   /** Delays a download of batches until there is memory for it. */
   readonly downloads?: { run<T>(bytes: number, download: () => Promise<T>): Promise<T> }
-  /** Checks both copies of the objects in one archive. Otherwise a copy is read only in place of a damaged original. */
-  readonly copies?: CopyCheck | undefined
+  /**
+   * Checks both originals and duplicates in one archive. Otherwise a duplicate is read only in place of a damaged
+   * original.
+   */
+  readonly duplicates?: DuplicateCheck | undefined
   readonly topicIds?: ReadonlySet<string>
   /** Selects packs and tier objects to leave out, together with what they refer to. */
   skips?(key: string): boolean
@@ -111,19 +114,20 @@ export class ObjectChecks implements ObjectSource {
   }
 
   readonly get: Bucket['get'] = async (key, decode, range) => {
-    const { copies } = this.walk
+    const { duplicates } = this.walk
     const other = otherKey(key)
-    if (other === undefined || copies?.archiveId !== archiveIdOf(key)) return await this.#download(key, decode, range)
+    if (other === undefined || duplicates?.archiveId !== archiveIdOf(key))
+      return await this.#download(key, decode, range)
     const { length, value } = await this.#download(
       key,
       (bytes) => ({ length: bytes.length, value: decode(bytes) }),
       range
     )
-    // No content scan reaches a marker, so its copy is always read.
+    // No content scan reaches a marker, so its duplicate is always read.
     const trustsListing = key === originalKey(key) && this.#depthOf(key) === 'existence' && !key.endsWith('.point')
     if (trustsListing && (await this.#listedBytes(other)) >= (range?.position ?? 0) + length) return value
     const code = await this.#download(other, decode, range).then(() => undefined, codeOrThrow)
-    if (code !== undefined) await copies.onDamage({ key: other, code, range, verify: decode })
+    if (code !== undefined) await duplicates.onDamage({ key: other, code, range, verify: decode })
     return value
   }
 

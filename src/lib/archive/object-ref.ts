@@ -4,7 +4,7 @@ import type { ByteReader, ByteWriter } from '../base/bytes.ts'
 import { ObjectStoreError } from '../ports.ts'
 import { crc32c } from '../records/crc32c.ts'
 import type { Bucket } from './bucket.ts'
-import { getOrCopy, putWithCopy } from './copies.ts'
+import { getOrDuplicate, putWithDuplicate } from './duplicates.ts'
 
 export interface ObjectRef {
   /** The key relative to the bucket's URL. It starts with the archive id (see keys.ts). */
@@ -25,13 +25,13 @@ export function corruptObject(problem: string): ObjectStoreError {
 
 export async function putObject(sink: ObjectSink, key: string, bytes: Uint8Array): Promise<ObjectRef> {
   const ref = { key, bytes: bytes.length, crc: crc32c(bytes) }
-  await putWithCopy(sink, key, bytes)
+  await putWithDuplicate(sink, key, bytes)
   return ref
 }
 
 /** Downloads, verifies and decodes a whole object. Rejects with ObjectStoreError. */
 export function getObject<T>(source: ObjectSource, ref: ObjectRef, decode: (bytes: Uint8Array) => T): Promise<T> {
-  return getOrCopy(source, ref.key, (bytes) => decode(verifyBytes(bytes, ref)))
+  return getOrDuplicate(source, ref.key, (bytes) => decode(verifyBytes(bytes, ref)))
 }
 
 /** Returns `bytes`. Throws ObjectStoreError unless they have the expected size and checksum. */

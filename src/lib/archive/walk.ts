@@ -10,7 +10,7 @@ import { PAGE_FORMAT, type Extent } from './backup/extent.ts'
 import { chainsOf, INDEX_FORMAT, partitionKey, type PartitionBackup } from './backup/partition-index.ts'
 import { readMetadata, readRound } from './backup/point.ts'
 import { readSliced } from './backup/slices.ts'
-import { getOrCopy } from './copies.ts'
+import { getOrDuplicate } from './duplicates.ts'
 import { decodeObject } from './envelope.ts'
 import { parseTierKey, partKey } from './keys.ts'
 import { readNode } from './manifest-node.ts'
@@ -127,7 +127,9 @@ async function* walkChains(checks: ObjectChecks, entries: readonly PartitionBack
       const range = { ...span, key: pack.key, position, bytes, crc }
       if (level > 0) {
         const decode = (page: Uint8Array) => decodeObject(PAGE_FORMAT, verifyBytes(page, range))
-        const listed = yield* checks.read(range, () => getOrCopy(checks, pack.key, decode, { position, length: bytes }))
+        const listed = yield* checks.read(range, () =>
+          getOrDuplicate(checks, pack.key, decode, { position, length: bytes })
+        )
         yield* visit(listed ?? [], span)
       } else if (pending.push(range) >= PENDING_EXTENTS_MAX) {
         yield* checks.check(pending.splice(0))

@@ -17,7 +17,8 @@ function original<Owner extends object, Name extends keyof Owner & string>(owner
 
 /** The fakes of `node:test` are bound functions, and their originals are out of reach. */
 function timerPair<Kind extends 'Timeout' | 'Interval' | 'Immediate'>(kind: Kind) {
-  const [set, clear] = [`set${kind}`, `clear${kind}`] as const
+  const set = `set${kind}` as const
+  const clear = `clear${kind}` as const
   const owner = timersModule[set].name.startsWith('bound ') ? SCHEDULER_TIMERS : timersModule
   return { [set]: original(owner, set), [clear]: original(owner, clear) } as Pick<
     typeof Timers,

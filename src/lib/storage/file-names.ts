@@ -28,7 +28,7 @@ export const PENDING_MARKS_FILE = 'unmarked-job-topics'
 /** The two files of the write-ahead journal, and the file that lists its live entries. A clean shutdown deletes them. */
 export const JOURNAL_FILES: readonly string[] = ['journal.0', 'journal.1']
 export const JOURNAL_STATE_FILE = 'journal.state'
-/** The state file and its copy, which exists from feature level 3 on. */
+/** The state file and its duplicate, which exists from feature level 3 on. */
 export const JOURNAL_STATE_FILES: readonly string[] = [JOURNAL_STATE_FILE, 'journal.mirror']
 /** A file that reserves disk space. When the volume is full, the broker deletes the file to free that space. */
 export const RESERVE_FILE = '.reserve'
@@ -42,8 +42,8 @@ export const TIME_INDEX_SUFFIX = '.timeindex'
 export const GAP_INDEX_SUFFIX = '.gapindex'
 export const TXN_INDEX_SUFFIX = '.txnindex'
 export const SNAPSHOT_SUFFIX = '.snapshot'
-/** Appended to the name of the second copy of an epoch journal file or a producer snapshot. */
-export const MIRROR_SUFFIX = '.mirror'
+/** Appended to the name of the duplicate of an epoch journal file or a producer snapshot. */
+export const DUPLICATE_SUFFIX = '.mirror'
 /** Exists in a log's directory while the log does not know the producers of its deleted batches. */
 export const LOST_PRODUCERS_FILE = 'producers.lost'
 /** Appended to the name of a file that is waiting to be deleted. */
@@ -145,14 +145,14 @@ export function unfinishedReplacements(names: readonly string[]): readonly Repla
   })
 }
 
-/** Returns the names or paths of both copies of a mirrored file. */
-export function withMirror(name: string): readonly string[] {
-  return [name, name + MIRROR_SUFFIX]
+/** Returns the names or paths of a file and its duplicate. */
+export function withDuplicate(name: string): readonly string[] {
+  return [name, name + DUPLICATE_SUFFIX]
 }
 
-/** Returns the name of the file that `name` mirrors, or `name` itself if it is not a mirror. */
+/** Returns the name of the file that `name` duplicates, or `name` itself if it is not a duplicate. */
 export function originalName(name: string): string {
-  return name.endsWith(MIRROR_SUFFIX) ? name.slice(0, -MIRROR_SUFFIX.length) : name
+  return name.endsWith(DUPLICATE_SUFFIX) ? name.slice(0, -DUPLICATE_SUFFIX.length) : name
 }
 
 const EPOCH_JOURNAL_FILE = /^epoch-journal\.(0|[1-9]\d{0,14})$/
@@ -161,7 +161,10 @@ export function epochJournalName(number: number): string {
   return `epoch-journal.${number}`
 }
 
-/** Returns the number in a name built by `epochJournalName` or in that of its mirror, or undefined for any other name. */
+/**
+ * Returns the number in a name built by `epochJournalName` or in that of its duplicate, or undefined for any other
+ * name.
+ */
 export function parseEpochJournalName(name: string): number | undefined {
   const match = EPOCH_JOURNAL_FILE.exec(originalName(name))
   return match === null ? undefined : Number(match[1])

@@ -72,7 +72,8 @@ describe('memory budget', () => {
   })
 
   it('admits requests above the whole budget one at a time, without delaying ordinary ones', async () => {
-    const [first] = [begin('a', 100), begin('b', 100)]
+    const first = begin('a', 100)
+    begin('b', 100)
     expect(open('c').admit(MIB, ALLOWANCE_BYTES)).to.equal(true)
     await time.advance(1)
     const lease = first.received(100 * MIB)
@@ -94,7 +95,9 @@ describe('memory budget', () => {
   })
 
   it('evicts a sender that trickles, but not one that is merely slow', async () => {
-    const [slow, trickling] = [begin('slow', 6), begin('trickling', 6), begin('waiting', 9)]
+    const slow = begin('slow', 6)
+    const trickling = begin('trickling', 6)
+    begin('waiting', 9)
     for (let second = 1; second <= 20; second++) {
       await time.advance(1_000)
       slow.admit(6 * MIB, ALLOWANCE_BYTES + second * 250_000)
@@ -115,7 +118,8 @@ describe('memory budget', () => {
 
   it('admits a large request while small long polls fill the pool', async () => {
     const polls = Array.from({ length: 200 }, () => open('poll').received(60_000))
-    const [first] = [begin('first', 1), begin('second', 1)]
+    const first = begin('first', 1)
+    begin('second', 1)
     await time.advance(1_000)
     first.close()
     await time.advance(1)

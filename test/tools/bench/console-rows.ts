@@ -112,7 +112,8 @@ export async function consoleSearchRow(harness: Harness): Promise<readonly Measu
     // Discard the first run, because the cluster is still cold.
     await p99()
     // Periods of equal length alternate, so that pauses of the disk or the machine affect both sides alike.
-    const [without, during]: [number[], number[]] = [[], []]
+    const without: number[] = []
+    const during: number[] = []
     let searchMs = 0
     while (!search.isFinished && during.length < SLICES_MAX) {
       without.push(await p99())

@@ -242,7 +242,8 @@ describe('raft transport', () => {
     })
 
     it('reports a pending snapshot as failed, but not a heartbeat', async () => {
-      const [a] = [await side(1), await side(2)]
+      const a = await side(1)
+      await side(2)
       a.transport.send([snapshotMessage(1, 2, 1, { index: 5, term: 1, data: new Uint8Array(10) })])
       await time.settle()
       network.reset('c1', 'c2')

@@ -6,7 +6,7 @@
 import { sequenceOfBackupKey } from '../../../../src/lib/archive/backup/keys.ts'
 import { partitionKey } from '../../../../src/lib/archive/backup/partition-index.ts'
 import type { Bucket } from '../../../../src/lib/archive/bucket.ts'
-import { originalKey } from '../../../../src/lib/archive/copies.ts'
+import { originalKey } from '../../../../src/lib/archive/duplicates.ts'
 import { archiveIdOf, parseTierKey } from '../../../../src/lib/archive/keys.ts'
 import { damageCodeOf, ObjectChecks, type Batches } from '../../../../src/lib/archive/object-checks.ts'
 import { PART_BYTES_MAX } from '../../../../src/lib/archive/segment-writer.ts'
@@ -98,13 +98,13 @@ export class ContentScan {
     }
     const get = this.#patientReader(known === undefined ? 'scanAll' : 'scanNew')
     const bucketOf = (id: string) => ({ get, listSizes: (prefix: string) => archives.bucketOf(id).listSizes(prefix) })
-    const copies: Walk['copies'] = {
+    const duplicates: Walk['duplicates'] = {
       archiveId: currentArchive(image)?.id ?? '',
       onDamage: ({ key }) => {
         suspects.report(originalKey(key))
       }
     }
-    const walk: Walk = { bucketOf, copies, depth: 'content', pause, skips, pace: () => this.#pace() }
+    const walk: Walk = { bucketOf, duplicates, depth: 'content', pause, skips, pace: () => this.#pace() }
     let owedMs = 0
     for (const objects of [packs(walk, image, progress), this.#tiers(walk, image, known, progress)]) {
       for await (const { bytes, damage, hidesObjects, key } of objects) {

@@ -2,7 +2,7 @@
 
 import { PAGE_FORMAT, batchBytesOf, type Extent, type Pack } from '../../../../src/lib/archive/backup/extent.ts'
 import type { PackSuffix } from '../../../../src/lib/archive/backup/keys.ts'
-import { putWithCopy } from '../../../../src/lib/archive/copies.ts'
+import { putWithDuplicate } from '../../../../src/lib/archive/duplicates.ts'
 import { encodeObject } from '../../../../src/lib/archive/envelope.ts'
 import type { ObjectSink } from '../../../../src/lib/archive/object-ref.ts'
 import { noop } from '../../../../src/lib/base/async.ts'
@@ -118,7 +118,7 @@ export class PackWriter {
     this.#open.delete(kind)
     const { pack, parts } = open
     while (this.#uploads.length > 0 && !this.#hasRoomFor(pack.bytes)) await this.#uploads.shift()!.done
-    const done = putWithCopy(this.#sink, pack.key, parts).then(() => parts.forEach(releaseBuffer))
+    const done = putWithDuplicate(this.#sink, pack.key, parts).then(() => parts.forEach(releaseBuffer))
     done.catch(noop)
     this.#uploads.push({ ...pack, done })
   }

@@ -20,7 +20,7 @@ import {
   type Round
 } from '../../../../src/lib/archive/backup/point.ts'
 import { encodeSliced, readSliced } from '../../../../src/lib/archive/backup/slices.ts'
-import { putWithCopy } from '../../../../src/lib/archive/copies.ts'
+import { putWithDuplicate } from '../../../../src/lib/archive/duplicates.ts'
 import { encodeObject } from '../../../../src/lib/archive/envelope.ts'
 import { putObject, type ObjectRef } from '../../../../src/lib/archive/object-ref.ts'
 import type { Damage } from '../../../../src/lib/archive/walk.ts'
@@ -31,7 +31,7 @@ import { isRestoring } from '../../../../src/lib/metadata/restore.ts'
 import { ObjectStoreError } from '../../../../src/lib/ports.ts'
 import type { BackupProblem, UploadBackupResponse } from '../../../../src/lib/rpc/messages.ts'
 import type { WritableArchive } from '../archives.ts'
-import { copiesMarkers } from '../copy-repair.ts'
+import { duplicatesMarkers } from '../duplicate-repair.ts'
 import { withEarlierHeads } from '../backup-segments.ts'
 import { Attempt } from './attempt.ts'
 import { unlessLost, type BackupDependencies } from './dependencies.ts'
@@ -298,7 +298,9 @@ export class Rounds {
   async #publish({ bucket }: WritableArchive, key: string, round: Round): Promise<void> {
     const markerKey = newMarkerKey(round, this.#deps.random)
     const marker = encodeObject(ROUND_FORMAT, round)
-    await (copiesMarkers(this.#deps.image()) ? putWithCopy(bucket, markerKey, marker) : bucket.put(markerKey, marker))
+    await (duplicatesMarkers(this.#deps.image())
+      ? putWithDuplicate(bucket, markerKey, marker)
+      : bucket.put(markerKey, marker))
     this.published = { key, sequence: round.sequence, timeMs: round.timeMs }
     this.#deps.metrics.count('weir_backup_points_total')
   }

@@ -5,7 +5,7 @@
 
 import { backupPrefix, sequenceOfBackupKey } from '../../../../src/lib/archive/backup/keys.ts'
 import { listPoints } from '../../../../src/lib/archive/backup/point.ts'
-import { originalKey, otherKey } from '../../../../src/lib/archive/copies.ts'
+import { originalKey, otherKey } from '../../../../src/lib/archive/duplicates.ts'
 import { walkRound, type Walk } from '../../../../src/lib/archive/walk.ts'
 import { supports } from '../../../../src/lib/base/features.ts'
 import { getOrCreate } from '../../../../src/lib/base/maps.ts'

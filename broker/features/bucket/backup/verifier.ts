@@ -11,7 +11,7 @@ import { currentBackup, DAMAGED_KEYS_MAX, upkeepOf, type BackupState } from '../
 import type { MetadataImage } from '../../../../src/lib/metadata/image.ts'
 import { isRestoring } from '../../../../src/lib/metadata/restore.ts'
 import type { WritableArchive } from '../archives.ts'
-import { copyRepair } from '../copy-repair.ts'
+import { duplicateRepair } from '../duplicate-repair.ts'
 import type { BackupDependencies } from './dependencies.ts'
 import { unusedArchives } from './earlier-archives.ts'
 import { RequestBudget } from './request-budget.ts'
@@ -162,8 +162,8 @@ export class BackupVerifier {
     const suspects = new Set([...unconfirmed, ...damagedKeys, ...olderKeys, ...corrupt])
     const points = [...this.findings.values()].flatMap(({ olderPoints }) => [...olderPoints])
     const leads = [...suspects, ...known.map(({ key }) => key), ...points, ...this.#damagedPoint]
-    const copies = copyRepair(this.#deps, archive)
-    const walk = { ...this.walk('existence', this.#budgets[scopes ? 'recheck' : 'full']), copies, suspects }
+    const duplicates = duplicateRepair(this.#deps, archive)
+    const walk = { ...this.walk('existence', this.#budgets[scopes ? 'recheck' : 'full']), duplicates, suspects }
     await walk.pace()
     await archives.verify(archive.id)
     const situation = this.#situation(image)

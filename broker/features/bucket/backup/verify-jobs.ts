@@ -2,9 +2,9 @@
 
 import { listPoints, pointAt } from '../../../../src/lib/archive/backup/point.ts'
 import type { Bucket } from '../../../../src/lib/archive/bucket.ts'
-import { originalKey } from '../../../../src/lib/archive/copies.ts'
+import { originalKey } from '../../../../src/lib/archive/duplicates.ts'
 import { archiveIdOf } from '../../../../src/lib/archive/keys.ts'
-import { ObjectChecks, type DamagedCopy } from '../../../../src/lib/archive/object-checks.ts'
+import { ObjectChecks, type RepairableDamage } from '../../../../src/lib/archive/object-checks.ts'
 import { noop, withTimeout } from '../../../../src/lib/base/async.ts'
 import { bucketUrlFault } from '../../../../src/lib/base/bucket-url.ts'
 import { throwIf, weirError } from '../../../../src/lib/base/error-code.ts'
@@ -164,14 +164,14 @@ export class VerifyJobs {
     const { point } = selected
     const { key, sequence, timeMs } = point
     const warnings = [...selected.warnings]
-    const onDamage = (copy: DamagedCopy) => {
-      this.#deps.suspects.report(originalKey(copy.key))
-      if (warnings.length === selected.warnings.length) warnings.push(singleCopy(copy))
+    const onDamage = (damaged: RepairableDamage) => {
+      this.#deps.suspects.report(originalKey(damaged.key))
+      if (warnings.length === selected.warnings.length) warnings.push(singleCopyWarning(damaged))
     }
-    const copies = { archiveId: archiveIdOf(key), onDamage }
+    const duplicates = { archiveId: archiveIdOf(key), onDamage }
     const verified = new Set<string>()
     const { image, objects, unknownTopic, walk } = await openPoint(
-      { ...check, copies, verified, onDamage: this.#deps.archives.onDamage },
+      { ...check, duplicates, verified, onDamage: this.#deps.archives.onDamage },
       key
     )
     if (unknownTopic !== undefined)
@@ -193,7 +193,7 @@ export class VerifyJobs {
     if (damage.length === 0) return true
     const earlier = await findEarlierPoint({ ...check, verified }, point)
     if (check.depth !== 'existence') {
-      const source = new ObjectChecks({ ...walk, copies: undefined })
+      const source = new ObjectChecks({ ...walk, duplicates: undefined })
       const forecast = await salvagePoint(source, key, check.pause)
         .then((salvaged) => forecastLosses(source, salvaged, damage))
         .catch(asDamage)
@@ -206,7 +206,7 @@ export class VerifyJobs {
   }
 }
 
-function singleCopy({ code, key }: DamagedCopy): BackupProblem {
+function singleCopyWarning({ code, key }: RepairableDamage): BackupProblem {
   // A key would reveal a topic's id and offsets to a caller who may not describe it.
   const message =
     `at least one object is stored only once, because a ${key.slice(key.indexOf('.'))} object is ${code}; no record is affected` +

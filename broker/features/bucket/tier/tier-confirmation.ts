@@ -7,7 +7,7 @@ import { walkTier, type Damage, type Walk } from '../../../../src/lib/archive/wa
 import { noop } from '../../../../src/lib/base/async.ts'
 import type { CheckRemote } from '../../../log/tier/remote-records.ts'
 import type { ReplicaManager } from '../../../replica/replica-manager.ts'
-import { copyRepair } from '../copy-repair.ts'
+import { duplicateRepair } from '../duplicate-repair.ts'
 import type { TierContext } from './tier-context.ts'
 import type { TierRepairs } from './tier-repairs.ts'
 
@@ -26,8 +26,8 @@ export function tierConfirmation(
     await readIdentity(archives.bucketOf(id), id)
     const findDamage = async (depth: Walk['depth']) => {
       const suspects = repairs()?.keys ?? new Set<string>()
-      const copies = archives.writable && copyRepair(context, archives.writable)
-      const walk = { copies, suspects, bucketOf: () => bucket, depth, pace: () => Promise.resolve() }
+      const duplicates = archives.writable && duplicateRepair(context, archives.writable)
+      const walk = { duplicates, suspects, bucketOf: () => bucket, depth, pace: () => Promise.resolve() }
       const found: Damage[] = []
       for await (const { damage } of walkTier(walk, { root, from, to })) if (damage !== undefined) found.push(damage)
       return found

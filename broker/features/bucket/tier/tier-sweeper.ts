@@ -1,7 +1,7 @@
 // Deletes the tier objects that no retained restore point needs: expired segments, replaced manifest nodes, uploads that
 // were never committed, and the tiers of purged topics.
 
-import { originalKey } from '../../../../src/lib/archive/copies.ts'
+import { originalKey } from '../../../../src/lib/archive/duplicates.ts'
 import { parseTierKey, tierPrefix } from '../../../../src/lib/archive/keys.ts'
 import { isReachable } from '../../../../src/lib/archive/manifest.ts'
 import { isPurged } from '../../../../src/lib/metadata/deleted-topics.ts'

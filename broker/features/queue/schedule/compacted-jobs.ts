@@ -51,7 +51,7 @@ export class CompactedJobs<Holder> {
     for (const record of this.#parkedIn(first, Math.min(read.nextOffset, pass.cleanedOffset), STEP_RECORDS)) {
       pass.offset = record.offset + 1
       if (found.has(record.offset) || record.wait === Wait.none || this.#owner.isRevived(record.offset)) continue
-      kill(parking.restore(record), RECORD_DELETED)
+      kill(parking.unpark(record), RECORD_DELETED)
       if (--room <= 0) break
     }
     parking.states.commit()

@@ -49,7 +49,7 @@ export class Expiry<Holder> {
         parking.remove(record)
         deleted++
       } else {
-        kill(parking.restore(record), RECORD_DELETED)
+        kill(parking.unpark(record), RECORD_DELETED)
         room--
       }
     }

@@ -101,12 +101,12 @@ export class Parking<Holder> {
   }
 
   /** Moves a parked record to the record states. Call `states.commit` afterward. */
-  restore(record: ParkedRecord): Run<Holder> {
+  unpark(record: ParkedRecord): Run<Holder> {
     const run = this.#addRun(record.offset, record.keyHash)
     if (record.history !== NO_HISTORY) Object.assign(run, record.history)
     run.isScheduled = record.wait === Wait.header || record.wait === Wait.deferral
     // If it was this record's turn, the other records of its key are already blocked.
-    if (this.#unpark(record) !== Turn.next && isKey(run.keyHash)) this.#updateFirst(run.keyHash)
+    if (this.#forget(record) !== Turn.next && isKey(run.keyHash)) this.#updateFirst(run.keyHash)
     return run
   }
 
@@ -119,7 +119,7 @@ export class Parking<Holder> {
   }
 
   remove(record: ParkedRecord): void {
-    if (this.#unpark(record) === Turn.next && isKey(record.keyHash)) this.#updateFirst(record.keyHash)
+    if (this.#forget(record) === Turn.next && isKey(record.keyHash)) this.#updateFirst(record.keyHash)
   }
 
   makeDue(record: ParkedRecord, now: Instant): void {
@@ -135,7 +135,7 @@ export class Parking<Holder> {
     return run
   }
 
-  #unpark({ keyHash, offset }: ParkedRecord): Turn {
+  #forget({ keyHash, offset }: ParkedRecord): Turn {
     const turn = this.parked.remove(offset)
     if (turn === Turn.unknown) this.#unindexed--
     else if (isKey(keyHash)) this.#keys!.remove(keyHash, offset)

@@ -76,7 +76,7 @@ export class ReadyOrder<Holder> {
         if (record.offset >= parking.indexedEnd) break
         // The wall clock could be set back before a spare record is delivered.
         if (index >= missing && record.wait === Wait.header) break
-        parking.restore(record)
+        parking.unpark(record)
       }
       states.commit()
     }
@@ -106,7 +106,7 @@ export class ReadyOrder<Holder> {
         const end = Math.max(olderEnd, record.offset + 1, selectedEnd)
         room = record.offset < parking.indexedEnd ? room - countFound(find, selectedEnd, end, room) : 0
         if (room-- <= 0) break
-        parking.restore(record)
+        parking.unpark(record)
         selectedEnd = end
       }
     }

@@ -41,7 +41,8 @@ export async function scan(reader: BatchReader, from: number, last: number, rule
     true,
     rules.defersDownload
   )
-  const [records, finished]: [ScannedRecord[], DecodedBatch[]] = [[], []]
+  const records: ScannedRecord[] = []
+  const finished: DecodedBatch[] = []
   let bytes = 0
   for (const read of batches) {
     const header = headerBytesOf(read)

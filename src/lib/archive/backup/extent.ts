@@ -3,7 +3,7 @@
 
 import type { ByteReader, ByteWriter } from '../../base/bytes.ts'
 import { batchBytes, checkBatch, lastOffset } from '../../records/batch.ts'
-import { getOrCopy } from '../copies.ts'
+import { getOrDuplicate } from '../duplicates.ts'
 import { decodeObject, readList, writeList, type ObjectFormat } from '../envelope.ts'
 import { corruptObject, verifyBytes, type ObjectSource } from '../object-ref.ts'
 
@@ -86,7 +86,7 @@ function downloadExtent<T>(source: ObjectSource, extent: Extent, decode: (bytes:
     verifyBytes(bytes, extent)
     return decode(bytes)
   }
-  return getOrCopy(source, extent.pack.key, verified, { position: extent.position, length: extent.bytes })
+  return getOrDuplicate(source, extent.pack.key, verified, { position: extent.position, length: extent.bytes })
 }
 
 /** Yields the extents that end after `fromOffset`, in order. A page precedes the extents that it lists. */

@@ -9,7 +9,7 @@ import { EMPTY_IMAGE, recordsOf, type MetadataImage } from '../../metadata/image
 import { withoutMirrorSecrets } from '../../metadata/mirror-records.ts'
 import type { MetadataRecord } from '../../metadata/records.ts'
 import type { Bucket } from '../bucket.ts'
-import { getOrCopy, originalKey } from '../copies.ts'
+import { getOrDuplicate, originalKey } from '../duplicates.ts'
 import { decodeObject, readBlob, readList, writeBlob, writeList, type ObjectFormat } from '../envelope.ts'
 import { readRef, writeRef, type ObjectRef, type ObjectSource } from '../object-ref.ts'
 import { markerPrefix, parseMarkerKey, type ListedPoint, type PointTimes, type RoundTarget } from './keys.ts'
@@ -82,7 +82,7 @@ export function encodeMetadata(image: MetadataImage, pause?: Pause): Promise<Uin
   return encodeSliced(METADATA_FORMAT, recordsOf(backedUpMetadata(image)).map(withoutMirrorSecrets), pause)
 }
 
-/** Returns the markers that exist or have a copy, oldest first. A point that was published twice has two. */
+/** Returns the markers that exist or have a duplicate, oldest first. A point that was published twice has two. */
 export async function listPoints(bucket: Pick<Bucket, 'list'>, archiveId: string): Promise<ListedPoint[]> {
   const markers = new Set<string>()
   for await (const keys of bucket.list(markerPrefix(archiveId))) for (const key of keys) markers.add(originalKey(key))
@@ -96,7 +96,7 @@ export function pointAt(points: readonly ListedPoint[], atMs = Infinity): Listed
 
 /** `key` is that of a round or a marker. */
 export function readRound(source: ObjectSource, key: string): Promise<Round> {
-  return getOrCopy(source, key, (bytes) => decodeObject(ROUND_FORMAT, bytes))
+  return getOrDuplicate(source, key, (bytes) => decodeObject(ROUND_FORMAT, bytes))
 }
 
 export async function readMetadata(source: ObjectSource, round: Round, pause?: Pause): Promise<MetadataImage> {

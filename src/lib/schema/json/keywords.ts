@@ -125,7 +125,8 @@ export class KeywordReader {
     }
     const test = this.#subschema('if')
     if (test !== undefined) {
-      const [ifTrue = ANYTHING, ifFalse = ANYTHING] = [this.#subschema('then'), this.#subschema('else')]
+      const ifTrue = this.#subschema('then') ?? ANYTHING
+      const ifFalse = this.#subschema('else') ?? ANYTHING
       parts.push({ ...ANYTHING, condition: { test, ifTrue, ifFalse } })
     }
     const ref = this.#ref('$dynamicRef') ?? this.#ref('$recursiveRef')

@@ -8,7 +8,9 @@ type VersionKey = Pick<SchemaVersion, 'subject' | 'version'>
 type State = typeof LIVE | typeof SOFT_DELETED | typeof REMOVED
 
 /** The states of a version, in the only order in which it may pass through them. */
-const [LIVE, SOFT_DELETED, REMOVED] = [0, 1, 2] as const
+const LIVE = 0
+const SOFT_DELETED = 1
+const REMOVED = 2
 
 interface KnownVersion extends SchemaVersion {
   /** For each state, the time of the first response that showed the version in this state or a later one. */

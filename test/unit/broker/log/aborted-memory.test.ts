@@ -13,14 +13,15 @@ describe('a million aborted transactions @slow', () => {
       import { MemoryDisk } from ${url('src/testing/memory-disk')}
       const location = { dir: '/log', disk: new MemoryDisk() }
       await location.disk.makeDir('/log')
-      const [written, loaded] = [new AbortedTransactions(), new AbortedTransactions()]
+      const written = new AbortedTransactions()
+      const loaded = new AbortedTransactions()
       for (let at = 0; at < 2e6; at += 2)
         written.add({ producerId: 2 ** 52 + at, firstOffset: at, lastOffset: at + 1, lastStableOffset: at + 2 })
       await written.save(location, 0, 2e6)
       const corrupt = await loaded.load(location, 0, 2e6)
-      const restored = await loaded.restore(location, 0, 0, 2e6)
+      const repaired = await loaded.repair(location, 0, 0, 2e6)
       const isSame = loaded.checksum(0, 2e6) === written.checksum(0, 2e6)
-      console.log(JSON.stringify({ corrupt, restored, isSame, found: loaded.within(1999998, 2e6) }))`
+      console.log(JSON.stringify({ corrupt, repaired, isSame, found: loaded.within(1999998, 2e6) }))`
     const output = execFileSync(process.execPath, ['--max-old-space-size=32', '--input-type=module', '-e', program])
     expect(JSON.parse(output.toString())).to.deep.equal({
       corrupt: [],

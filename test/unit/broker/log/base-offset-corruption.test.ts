@@ -75,7 +75,7 @@ async function readAt(log: PartitionLog, offset: number) {
 const peers = new WeakMap<Layout, PartitionLog>()
 
 /** Asserts that a corrupt replica equals an intact one after it has been read, repaired, and has caught up. */
-async function expectRestored(layout: Layout, ...flips: readonly Flip[]): Promise<void> {
+async function expectRepaired(layout: Layout, ...flips: readonly Flip[]): Promise<void> {
   const why = JSON.stringify({ ...layout, flips })
   const peer = peers.get(layout) ?? (await reopened(layout))
   const log = await reopened(layout, ...flips)
@@ -117,10 +117,10 @@ describe('a log with flipped bits', () => {
     it(`loses no record with batches at ${offsets.join(', ')} @slow`, async () => {
       for (const layout of layoutsOf(offsets)) {
         for (const index of offsets.keys()) {
-          await expectRestored(layout, [index, RECORD_BYTE, 1])
-          for (const mask of [1, 2, 4]) await expectRestored(layout, [index, EPOCH_BYTE, mask])
+          await expectRepaired(layout, [index, RECORD_BYTE, 1])
+          for (const mask of [1, 2, 4]) await expectRepaired(layout, [index, EPOCH_BYTE, mask])
           for (const mask of [1, 2, 4, 8, 16, 32]) {
-            await expectRestored(layout, [index, BASE_OFFSET_BYTE, mask])
+            await expectRepaired(layout, [index, BASE_OFFSET_BYTE, mask])
           }
         }
       }
@@ -129,9 +129,9 @@ describe('a log with flipped bits', () => {
     it(`detects overlaps below feature level 3 with batches at ${offsets.join(', ')} @slow`, async () => {
       for (const layout of layoutsOf(offsets).map((one) => ({ ...one, isUnprotected: true }))) {
         for (const index of offsets.keys()) {
-          await expectRestored(layout, [index, RECORD_BYTE, 1])
+          await expectRepaired(layout, [index, RECORD_BYTE, 1])
           for (const mask of [1, 2, 4, 8, 16, 32].filter((bit) => isDetectable(layout, index, bit))) {
-            await expectRestored(layout, [index, BASE_OFFSET_BYTE, mask])
+            await expectRepaired(layout, [index, BASE_OFFSET_BYTE, mask])
           }
         }
       }
@@ -142,20 +142,20 @@ describe('a log with flipped bits', () => {
     for (const offsets of [[7], [7, 10], [7, 14]]) {
       for (const startAt of [7, 8, 9]) {
         for (const mask of [1, 2, 4, 8, 15]) {
-          await expectRestored({ offsets, batchesPerSegment: 2, startAt }, [0, BASE_OFFSET_BYTE, mask])
+          await expectRepaired({ offsets, batchesPerSegment: 2, startAt }, [0, BASE_OFFSET_BYTE, mask])
         }
       }
     }
   })
 
   it('repairs the base offsets of two adjacent batches', () =>
-    expectRestored({ offsets: DENSE, batchesPerSegment: 6 }, [1, BASE_OFFSET_BYTE, 1], [2, BASE_OFFSET_BYTE, 2]))
+    expectRepaired({ offsets: DENSE, batchesPerSegment: 6 }, [1, BASE_OFFSET_BYTE, 1], [2, BASE_OFFSET_BYTE, 2]))
 
   it('keeps later segments if a base offset at or before the log start offset is corrupt', async () => {
     for (const trimTo of [3, 4, 7]) {
-      await expectRestored({ offsets: DENSE, batchesPerSegment: 1, trimTo }, [1, BASE_OFFSET_BYTE, 1])
+      await expectRepaired({ offsets: DENSE, batchesPerSegment: 1, trimTo }, [1, BASE_OFFSET_BYTE, 1])
     }
-    await expectRestored({ offsets: DENSE.slice(1), batchesPerSegment: 1, startAt: 3 }, [0, BASE_OFFSET_BYTE, 1])
+    await expectRepaired({ offsets: DENSE.slice(1), batchesPerSegment: 1, startAt: 3 }, [0, BASE_OFFSET_BYTE, 1])
   })
 
   it('does not truncate the batches after a gap at the recovery point', async () => {
@@ -165,7 +165,7 @@ describe('a log with flipped bits', () => {
 
   it('repairs a corrupt leader epoch if the log starts with a gap', async () => {
     const layout = { offsets: COMPACTED[2]!, batchesPerSegment: 3 }
-    for (const index of layout.offsets.keys()) await expectRestored(layout, [index, EPOCH_BYTE, 64])
+    for (const index of layout.offsets.keys()) await expectRepaired(layout, [index, EPOCH_BYTE, 64])
   })
 
   it('serves the successor of a corrupt batch that starts before the log', async () => {

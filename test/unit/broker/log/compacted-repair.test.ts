@@ -5,8 +5,8 @@ import { expect } from 'chai'
 import type { HostedLog } from '../../../../broker/log/hosted-log.ts'
 import { CorruptRangeError } from '../../../../broker/log/segment/corruption.ts'
 import type { PartitionLog } from '../../../../broker/log/partition-log.ts'
-import type { FetchCopy } from '../../../../broker/log/repair/segment-repair.ts'
-import { readCopy } from '../../../../broker/replica/recovery/read-copy.ts'
+import type { FetchFromReplica } from '../../../../broker/log/repair/segment-repair.ts'
+import { readReplica } from '../../../../broker/replica/recovery/replica-read.ts'
 import { Repairs } from '../../../../broker/replica/recovery/repairs.ts'
 import { noop } from '../../../../src/lib/base/async.ts'
 import { batchesIn } from '../../../../src/lib/records/record.ts'
@@ -17,9 +17,9 @@ import { createDataDirFixture, orders, rawLog, readAll, split, type LogFixture }
 import { COMPACTION, contentOf, filled, inTransaction, marker, pass, record, RETENTION_MS } from './purge-fixture.ts'
 import { DIR } from './samples.ts'
 
-function copyFrom(peer: PartitionLog): FetchCopy {
+function copyFrom(peer: PartitionLog): FetchFromReplica {
   return async (request) => {
-    const copy = await readCopy(peer, request)
+    const copy = await readReplica(peer, request)
     return copy.found ? copy.batches : undefined
   }
 }
@@ -113,7 +113,8 @@ describe('repairing a compacted log', () => {
   it('offers a copy that needs all tombstones only if no record is missing from it', async () => {
     const { log, passAfter } = await filled([record('a', '1'), record('a', null), record('b', '1'), record('c', null)])
     const isOffered = async (offset: number, endOffset: number) =>
-      (await readCopy(log, { offset, endOffset, leaderEpoch: 0, minCleanedOffset: 0, maxPurgedOffset: offset })).found
+      (await readReplica(log, { offset, endOffset, leaderEpoch: 0, minCleanedOffset: 0, maxPurgedOffset: offset }))
+        .found
     await passAfter(0)
     expect(await isOffered(1, 4)).to.equal(true)
     expect(await passAfter(RETENTION_MS)).to.equal('first b')
@@ -125,7 +126,7 @@ describe('repairing a compacted log', () => {
     const read = log.read.bind(log)
     let reads = 0
     log.read = (request) => (reads++ === 0 ? { bytes: new Uint8Array(0), nextOffset: request.offset } : read(request))
-    const { batches } = await readCopy(log, { offset: 0, endOffset: 1, leaderEpoch: 0, minCleanedOffset: 0 })
+    const { batches } = await readReplica(log, { offset: 0, endOffset: 1, leaderEpoch: 0, minCleanedOffset: 0 })
     expect(split(batches)).to.have.length(1)
   })
 
@@ -158,7 +159,7 @@ describe('repairing a compacted log', () => {
         ...ports,
         otherLeaderOf,
         peersOf: () => [2],
-        readCopy: (_id, copy) => readCopy(peer, copy)
+        readReplica: (_id, copy) => readReplica(peer, copy)
       })
       await readAll(log).catch(noop)
       repairs.add({ log, topic: 'orders', partition: 0 } as HostedLog)
@@ -196,15 +197,15 @@ describe('repairing a compacted log', () => {
       expect(log.isOpen).to.equal(true)
       peer.fixture.disk.openNow(`${DIR}/${offsetFileName(0, LOG_SUFFIX)}`).writeNow([Uint8Array.of(0xff)], 65)
       await repair(log, peer.log)
-      expect([log.isOpen, log.corruptRanges[0]!.hasNoCopy]).to.deep.equal([true, true])
+      expect([log.isOpen, log.corruptRanges[0]!.hasNoIntactReplica]).to.deep.equal([true, true])
     })
 
     it('does not offer an unfinished rebuild as a compacted copy', async () => {
       const { log } = await filled([])
-      await log.truncation.clearForCopy(3)
+      await log.truncation.clearForRebuild(3)
       expect(log.compaction.purgedOffset).to.equal(3)
       const isOffered = async () =>
-        (await readCopy(log, { offset: 0, endOffset: 1, leaderEpoch: 0, minCleanedOffset: 3 })).found
+        (await readReplica(log, { offset: 0, endOffset: 1, leaderEpoch: 0, minCleanedOffset: 3 })).found
       for (const key of 'ab') log.append(record(key, '1'), 0)
       expect(await isOffered()).to.equal(false)
       log.append(record('c', '1'), 0)

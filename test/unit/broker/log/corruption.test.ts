@@ -5,7 +5,7 @@ import { expect } from 'chai'
 
 import { CorruptRangeError } from '../../../../broker/log/segment/corruption.ts'
 import type { PartitionLog } from '../../../../broker/log/partition-log.ts'
-import { readCopy } from '../../../../broker/replica/recovery/read-copy.ts'
+import { readReplica } from '../../../../broker/replica/recovery/replica-read.ts'
 import { Repairs } from '../../../../broker/replica/recovery/repairs.ts'
 import { weirError } from '../../../../src/lib/base/error-code.ts'
 import { buildBatch, buildControlBatch } from '../../../../src/lib/records/builder.ts'
@@ -196,8 +196,8 @@ describe('a flipped bit in a log', () => {
       metrics,
       otherLeaderOf: () => undefined,
       peersOf: () => [2],
-      readCopy: (_, request) =>
-        isPeerUp ? readCopy(peer, request) : Promise.reject(weirError('NETWORK_EXCEPTION', 'broker 2 is down'))
+      readReplica: (_, request) =>
+        isPeerUp ? readReplica(peer, request) : Promise.reject(weirError('NETWORK_EXCEPTION', 'broker 2 is down'))
     })
     const manager = await fixture.open()
     manager.onCorruption = (hosted) => {

@@ -136,7 +136,7 @@ export class CrashingLog {
 
   clear(): Promise<void> {
     this.#flushed.clear()
-    return this.log.truncation.clearForCopy(0)
+    return this.log.truncation.clearForRebuild(0)
   }
 
   restartAt(start: number): Promise<void> {

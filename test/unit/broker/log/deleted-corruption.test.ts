@@ -38,7 +38,7 @@ describe('corrupt records that have been deleted', () => {
         metrics,
         otherLeaderOf: () => undefined,
         peersOf: () => [],
-        readCopy: () => Promise.reject(new Error('no copy is needed'))
+        readReplica: () => Promise.reject(new Error('no copy is needed'))
       })
       const manager = await fixture.open({ scrub: { bytesPerSecond: 2 ** 30, intervalMs: 10 ** 8 } })
       manager.onCorruption = (hosted) => repairs.add(hosted)

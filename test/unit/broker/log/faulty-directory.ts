@@ -166,7 +166,7 @@ export async function createHistory(options: BootOptions = {}): Promise<{ broker
   // This batch is too large for the journal, whose obsolete entries for the same position would overwrite it.
   await broker.append(1, 2, batch(0, { valueBytes: 66_000 }))
   await broker.append(1, 2, batch(0, { producerId: 5, producerEpoch: 0, baseSequence: 0 }))
-  await broker.wait(compacted!.truncation.clearForCopy(2))
+  await broker.wait(compacted!.truncation.clearForRebuild(2))
   await broker.append(2, 2, batch(0), batch(0), batch(0))
   trimmed!.retention.deleteRecordsBefore(8)
   await broker.wait(trimmed!.retention.apply())

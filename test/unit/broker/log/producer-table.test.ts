@@ -90,7 +90,8 @@ describe('the producer table', () => {
 
   it('bounds all partitions together, and evicts the longest idle producers', () => {
     const { partition, table, write } = brokerFor(100)
-    const [steady, ...flooded] = [partition('steady'), partition('flooded'), partition('flooded')]
+    const steady = partition('steady')
+    const flooded = [partition('flooded'), partition('flooded')]
     for (let id = 1; id <= 1_000; id++) {
       write(flooded[id % 2]!, { id, timestamp: id })
       if (id % 50 === 0) write(steady, { id: 0, sequence: id / 50 - 1, timestamp: id })
@@ -101,10 +102,10 @@ describe('the producer table', () => {
     expect(table.describeCause(() => true)).to.equal('98% are in topic flooded')
     expect(table.describeCause(() => false)).to.not.contain('flooded')
     steady.expire(Infinity)
-    flooded[0].clear()
-    flooded[1].release()
+    flooded[0]!.clear()
+    flooded[1]!.release()
     expect([table.entries, table.bytes]).to.deep.equal([0, 0])
-    expect(flooded[1].count).to.be.above(0)
+    expect(flooded[1]!.count).to.be.above(0)
   })
 
   it('stays within its limit while a large snapshot is loaded', () => {

@@ -133,7 +133,7 @@ describe('purging tombstones and markers', () => {
     await passAfter(0)
     await passAfter(RETENTION_MS)
     expect(log.compaction.purgedOffset).to.equal(2)
-    await log.truncation.clearForCopy(0)
+    await log.truncation.clearForRebuild(0)
     expect(log.compaction.purgedOffset).to.equal(0)
   })
 
@@ -142,7 +142,7 @@ describe('purging tombstones and markers', () => {
     await pass(log, fixture)
     log.append(record('b', '1'), 0)
     log.retention.deleteRecordsBefore(3)
-    await log.truncation.clearForCopy(100)
+    await log.truncation.clearForRebuild(100)
     const state = (of: PartitionLog) => [of.logEndOffset, of.epochs.latestEpoch, of.producers.transactions.firstOffset]
     expect([...state(log), log.compaction.purgedOffset]).to.deep.equal([3, -1, Infinity, 100])
     fixture.disk.losePower()
@@ -156,7 +156,7 @@ describe('purging tombstones and markers', () => {
     flusher.request = () => {}
     const { fixture, log } = await filled([record('a', '1')], { flusher })
     await log.flusher.flushNow()
-    await log.truncation.clearForCopy(100)
+    await log.truncation.clearForRebuild(100)
     fixture.disk.losePower()
     expect(await contentOf(await fixture.open({ purgedOffset: 100 }))).to.equal('')
   })
@@ -182,7 +182,7 @@ describe('purging tombstones and markers', () => {
         const log = await (await fixture.open({ disk })).open(request)
         expect(await stateOf(log)).to.equal(unchanged)
         const opened = disk.effects
-        await log.truncation.clearForCopy(0).catch(() => undefined)
+        await log.truncation.clearForRebuild(0).catch(() => undefined)
         return { disk: fixture.disk, opened, effects: disk.effects }
       }
       const { effects, opened } = await crash(NEVER.at)
@@ -230,7 +230,7 @@ describe('purging tombstones and markers', () => {
         if (path.endsWith(clearMarkerName(0))) throw new DiskError('ENOSPC', path, 'no space left on device')
         return createNow(path)
       }
-      await log.truncation.clearForCopy(0)
+      await log.truncation.clearForRebuild(0)
       expect(log.offline).to.equal(true)
       await manager.checkpoint()
       await expectUnchanged(await manager.open(request))
@@ -248,7 +248,7 @@ describe('purging tombstones and markers', () => {
       }
       log.append(record('filler', '1'), 0)
       await log.flusher.flushNow()
-      void log.truncation.clearForCopy(0)
+      void log.truncation.clearForRebuild(0)
       await syncing.promise
       await manager.checkpoint()
       disk.syncDir = syncDir

@@ -30,7 +30,7 @@ function fill(log: PartitionLog): void {
 describe('quarantine of a truncated log', () => {
   const removals: readonly (readonly [string, string, (log: PartitionLog) => Promise<void>])[] = [
     ['truncation', '1-1@0 2-2@0 3-3@0 4-4@0', (log) => log.truncation.truncateTo(1, OPTIONS)],
-    ['clear', ALL, (log) => log.truncation.clearForCopy(-1, -1, OPTIONS)],
+    ['clear', ALL, (log) => log.truncation.clearForRebuild(-1, -1, OPTIONS)],
     ['restart', ALL, (log) => log.truncation.truncateFullyAndStartAt(9, OPTIONS)]
   ]
   for (const [name, removed, remove] of removals) {

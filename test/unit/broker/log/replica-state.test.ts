@@ -169,7 +169,7 @@ describe('replica state', () => {
     const revived = broker.files.set(`/data/orders-0/${clearMarkerName(8)}`, new Uint8Array(0))
     expect((await Broker.boot(revived)).logs[0]!.logEndOffset).to.equal(20)
     broker.disk.failNext('remove', /12\.log/, 'EIO')
-    await broker.wait(broker.logs[0]!.truncation.clearForCopy(0))
+    await broker.wait(broker.logs[0]!.truncation.clearForRebuild(0))
     expect(broker.logs[0]!.offline).to.equal(true)
     const cleared = await Broker.boot(without(broker.files, /clear/))
     await cleared.append(0, 3, batch(0))

@@ -193,7 +193,11 @@ const OPERATIONS: Readonly<Record<string, Operation>> = {
   'the restart of a short dead branch': { setUp: diverge(6), run: restartAtHead, offsets: [1, 8, 8] },
   'the restart of a dead branch of the same length': { setUp: diverge(8), run: restartAtHead, offsets: [1, 8, 8] },
   'the restart of a long dead branch': { setUp: diverge(11), run: restartAtHead, offsets: [1, 8, 8] },
-  'a rebuild': { setUp: diverge(6), run: (node) => node.wait(node.log.truncation.clearForCopy(0)), offsets: [0, 2, 2] }
+  'a rebuild': {
+    setUp: diverge(6),
+    run: (node) => node.wait(node.log.truncation.clearForRebuild(0)),
+    offsets: [0, 2, 2]
+  }
 }
 
 describe('a tiered log after a crash @slow', function () {

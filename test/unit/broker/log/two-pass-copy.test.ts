@@ -171,7 +171,7 @@ const CHANGES: Record<string, (broker: Broker) => Promise<void>> = {
     await broker.write(12, 1)
   },
   'a new copy from the leader': async (broker) => {
-    await broker.wait(broker.log.truncation.clearForCopy(0))
+    await broker.wait(broker.log.truncation.clearForRebuild(0))
     await broker.write(3)
   },
   'the re-creation of the topic': async (broker) => {

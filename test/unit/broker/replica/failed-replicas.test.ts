@@ -31,7 +31,7 @@ function createFixture() {
     link,
     brokerEpoch: () => 3,
     isOffline: () => assigned.byBroker,
-    restore: (_replica, leaderEpoch) => {
+    reopen: (_replica, leaderEpoch) => {
       expect(leaderEpoch).to.equal(7)
       seen.tries.push(time.monotonicMs())
       if (seen.failsInUse) failed.add(REPLICA)
@@ -55,7 +55,7 @@ describe('failed replicas of a broker', () => {
   })
 
   // Found by swarm seed 176320. The broker applied the removal and the new assignment at once.
-  it('are restored if a move removes them and another move adds them again', async () => {
+  it('are reopened if a move removes them and another move adds them again', async () => {
     const { time, seen, assigned, failed } = createFixture()
     seen.opens = true
     assigned.byController = false

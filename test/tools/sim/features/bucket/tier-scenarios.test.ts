@@ -629,7 +629,7 @@ describe('losses in a remote tier', () => {
         await offload(['lost'])
         for (const url of objects(suffix)) store.lose(url)
         await offload(VALUES)
-        await logOf().tier.readCopy(0, 1).catch(String)
+        await logOf().tier.readForRepair(0, 1).catch(String)
         await untilNotice('--before 1`')
         await weir.admin.trimPartition(PARTITION, 1)
         expect(await read()).to.deep.equal(VALUES)

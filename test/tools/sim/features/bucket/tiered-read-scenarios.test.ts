@@ -102,7 +102,8 @@ describe('reads of a tiered topic', function () {
       }
       await offload()
       expect(logOf().localLogStartOffset).to.be.within(51, 73)
-      const [isolation, kept] = ['read_committed', numbered('kept', 24)] as const
+      const isolation = 'read_committed'
+      const kept = numbered('kept', 24)
       expect(await streamDecoded()).to.deep.equal(kept)
       expect(await drain(weir.consumer({ topics: [topic], from: 'start', isolation }))).to.deep.equal(kept)
       expect(valuesOf((await weir.search({ topic, isolation, order: 'oldest' })).records)).to.deep.equal(kept)
@@ -159,7 +160,7 @@ describe('reads of a tiered topic', function () {
       const request = { offset: 0, endOffset: 1, maxBytes: 1, atLeastOneBatch: true, skipsCache: true }
       await Promise.resolve(logOf().read(request)).catch(noop)
       await world.sleep(3_000)
-      expect(logOf().corruptRanges.map(({ hasNoCopy }) => hasNoCopy === true)).to.deep.equal([false])
+      expect(logOf().corruptRanges.map(({ hasNoIntactReplica }) => hasNoIntactReplica === true)).to.deep.equal([false])
       heal()
       await until(() => logOf().corruptRanges.length === 0)
       expect((await logOf().read(request)).nextOffset).to.equal(1)

@@ -2,7 +2,7 @@
 // and restored from the objects that the bucket had at a random moment.
 
 import { parseMarkerKey, sequenceOfBackupKey } from '../../../../../src/lib/archive/backup/keys.ts'
-import { originalKey } from '../../../../../src/lib/archive/copies.ts'
+import { originalKey } from '../../../../../src/lib/archive/duplicates.ts'
 import { archiveIdOf, parseTierKey } from '../../../../../src/lib/archive/keys.ts'
 import { DAY_MS } from '../../../../../src/lib/config/key.ts'
 import { currentArchive, tierHeadOf } from '../../../../../src/lib/metadata/remote.ts'

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { originalKey, otherKey } from '../../../../../src/lib/archive/copies.ts'
+import { originalKey, otherKey } from '../../../../../src/lib/archive/duplicates.ts'
 import { parseTierKey } from '../../../../../src/lib/archive/keys.ts'
 import type { LoadNode, ManifestEntry } from '../../../../../src/lib/archive/manifest-node.ts'
 import { firstSegment, isReachable, segmentAt, segmentsOf } from '../../../../../src/lib/archive/manifest.ts'

@@ -52,7 +52,8 @@ describe('a token', () => {
   })
 
   it('can have its audiences configured as a YAML list', () => {
-    const [file, name] = [join(newDir(), 'broker.yaml'), 'sasl.oauthbearer.expected.audience'] as const
+    const file = join(newDir(), 'broker.yaml')
+    const name = 'sasl.oauthbearer.expected.audience'
     writeFileSync(file, `${name}: [log, api://log]`)
     expect(loadConfig(OAUTH_KEYS, 'broker', { file })[name]).to.equal('log,api://log')
   })

@@ -1,8 +1,9 @@
-// Repairs an original from its copy, or a copy from its original. That also adds the copies that release 0.4 omitted.
+// Repairs an original from its duplicate, or a duplicate from its original. That also adds the duplicates of objects
+// that release 0.4 stored once.
 
 import { parseMarkerKey } from '../../../src/lib/archive/backup/keys.ts'
-import { originalKey, otherKey } from '../../../src/lib/archive/copies.ts'
-import type { CopyCheck, DamagedCopy } from '../../../src/lib/archive/object-checks.ts'
+import { originalKey, otherKey } from '../../../src/lib/archive/duplicates.ts'
+import type { DuplicateCheck, RepairableDamage } from '../../../src/lib/archive/object-checks.ts'
 import { FEATURE_LEVELS } from '../../../src/lib/base/features.ts'
 import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
 import type { WritableArchive } from './archives.ts'
@@ -11,20 +12,20 @@ import type { TierContext } from './tier/tier-context.ts'
 
 type Dependencies = Pick<TierContext, 'archives' | 'image' | 'logger'>
 
-/** Release 0.4 would not delete the copy of a marker, which would then publish an expired point. */
-export function copiesMarkers({ featureLevel }: MetadataImage): boolean {
+/** Release 0.4 would not delete the duplicate of a marker, which would then publish an expired point. */
+export function duplicatesMarkers({ featureLevel }: MetadataImage): boolean {
   return featureLevel >= FEATURE_LEVELS.backupUpkeep
 }
 
-export function copyRepair(deps: Dependencies, archive: WritableArchive): CopyCheck {
+export function duplicateRepair(deps: Dependencies, archive: WritableArchive): DuplicateCheck {
   // An object that is swept meanwhile needs no repair.
   return { archiveId: archive.id, onDamage: (damaged) => unlessDamaged(repair(deps, archive, damaged)) }
 }
 
-async function repair(deps: Dependencies, archive: WritableArchive, damaged: DamagedCopy): Promise<void> {
+async function repair(deps: Dependencies, archive: WritableArchive, damaged: RepairableDamage): Promise<void> {
   const { bucket, id } = archive
   const { code, key, range, verify } = damaged
-  if (parseMarkerKey(originalKey(key)) !== undefined && !copiesMarkers(deps.image())) return
+  if (parseMarkerKey(originalKey(key)) !== undefined && !duplicatesMarkers(deps.image())) return
   const neededOf = (bytes: Uint8Array) => bytes.subarray(range?.position).subarray(0, range?.length)
   let content = await bucket.get(otherKey(key)!, (bytes) => {
     verify(neededOf(bytes))

@@ -33,7 +33,7 @@ async function load(old: RestoreScenario): Promise<string[][]> {
   return [await contents(old.weir, 't'), await contents(old.weir, 'p')]
 }
 
-/** Damages all originals or all copies of a kind, and returns what they were. */
+/** Damages all originals or all duplicates of a kind, and returns what they were. */
 function damage({ store }: RestoreScenario, kind: string, how: DamageName, isCopy = false) {
   const found = [...store.objects].filter(
     ([url, bytes]) =>

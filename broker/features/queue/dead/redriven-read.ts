@@ -10,7 +10,7 @@ import { batchOf, contentOf } from './letter-format.ts'
 import { UNAVAILABLE, type LetterTopics } from './letter-topics.ts'
 
 /** `read` is what the log has returned for `offset`. Call this before the log can reuse its buffers. */
-export async function restoreRead(
+export async function fillInRedriven(
   letters: LetterTopics,
   jobs: DeadJobs,
   offset: number,

@@ -1,4 +1,4 @@
-// Stores a small file twice. A checksum detects corruption, but only a second copy reveals that a file is missing or
+// Stores a small file twice. A checksum detects corruption, but only a duplicate reveals that a file is missing or
 // has reverted to an earlier version, and says what it should contain.
 
 import { DiskError } from '../../../src/lib/ports.ts'
@@ -6,7 +6,7 @@ import { createSmallFile, readSmallBytes } from '../../../src/lib/storage/small-
 import { tryRead } from '../../../src/lib/storage/unreadable-file.ts'
 import type { LogLocation } from '../clear-marker.ts'
 
-export interface Copies<T> {
+export interface DuplicatedContent<T> {
   /** The distinct valid copies. They also differ after a crash during a write. */
   readonly valid: readonly T[]
   /** Describes each copy that exists but is invalid. */
@@ -14,7 +14,7 @@ export interface Copies<T> {
 }
 
 /** Atomically replaces each copy, and resolves once all are durable. Rejects with DiskError. */
-export async function writeCopies(
+export async function writeDuplicated(
   { dir, disk }: LogLocation,
   names: readonly string[],
   bytes: Uint8Array
@@ -25,11 +25,11 @@ export async function writeCopies(
 }
 
 /** Rejects with DiskError if every copy is unreadable, because the whole disk is then likely to be unavailable. */
-export async function readCopies<T extends object>(
+export async function readDuplicated<T extends object>(
   { dir, disk }: LogLocation,
   names: readonly string[],
   decode: (bytes: Uint8Array) => T | string
-): Promise<Copies<T>> {
+): Promise<DuplicatedContent<T>> {
   const files = await Promise.all(names.map((name) => tryRead(() => readSmallBytes(disk, `${dir}/${name}`))))
   if (files.every((file) => file instanceof DiskError)) throw files[0]!
   const valid: T[] = []
