@@ -10,11 +10,14 @@ import { CHART_SETTINGS_FILE, chartSettings } from './chart-settings.ts'
 import { commandLines, findUnknownArguments } from './examples.ts'
 import { FIGURES_CHART_FILE, FIGURES_PAGE, figuresChart } from './figures-chart.ts'
 import { codeBlocks, localLinks, table } from './markdown.ts'
-import { isBrokenLink, pages, sectionNames, read, renderSections, withoutSections } from './pages.ts'
+import { guides, isBrokenLink, pages, sectionNames, read, renderSections, withoutSections } from './pages.ts'
 import { GENERATED_SECTIONS } from './generated-sections.ts'
 
 /** About ten minutes of reading. */
 const GUIDE_WORDS_MAX = 2_000
+/** A numbered feature level, or the release of a node or a cluster. */
+const LEVEL_CONDITION =
+  /\blevels? \d+|\b(?:(?:broker|controller|node|cluster)s? of|runs?|before|since|from) release \d+\.\d+/gi
 
 const texts = new Map(pages().map((page) => [page, read(page)]))
 
@@ -99,6 +102,13 @@ describe('the manual', () => {
     }
   })
 
+  it('keeps conditions on feature levels out of every guide but the one to upgrading', () => {
+    const found = guides()
+      .filter((page) => page !== 'docs/upgrading.md')
+      .flatMap((page) => levelConditions(read(page)).map((condition) => `${page}: ${condition}`))
+    expect(found, 'a new cluster never meets these, so move them to docs/upgrading.md').to.deep.equal([])
+  })
+
   it('never suggests `npx weir`, which can download an unrelated package', () => {
     expect(pages().filter((page) => /npx\s+weir/.test(read(page)))).to.deep.equal([])
   })
@@ -126,6 +136,11 @@ describe('documentation test helpers', () => {
     expect(commandLines(text).flatMap(findUnknownArguments)).to.deep.equal(['topic mend', '--wrong'])
   })
 
+  it('report conditions on feature levels, also in a link or across lines', () => {
+    const text = 'Below level 3, or at [feature\nlevel](upgrading.md)\n4, on brokers of release 0.4. Set `log.level`.'
+    expect(levelConditions(text)).to.deep.equal(['level 3', 'level 4', 'brokers of release 0.4'])
+  })
+
   it('escape pipe characters in table cells', () => {
     expect(table(['a'], [['b|c']])).to.equal('| a |\n|:--|\n| b\\|c |')
   })
@@ -133,6 +148,11 @@ describe('documentation test helpers', () => {
 
 function brokenLinks(page: string, text: string): readonly string[] {
   return localLinks(text).filter((target) => isBrokenLink(page, target, text))
+}
+
+function levelConditions(text: string): readonly string[] {
+  const plain = text.replaceAll(/\]\([^)]*\)|[[*]/g, '').replaceAll(/\s+/g, ' ')
+  return plain.match(LEVEL_CONDITION) ?? []
 }
 
 /** Returns the source paths that `text` mentions in inline code and that do not exist. */

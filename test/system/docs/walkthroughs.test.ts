@@ -22,6 +22,7 @@ import {
 } from './shown-output.ts'
 
 const WAIT_MS = 60_000
+const ONE_BROKER = { controllers: 1, brokers: 1 }
 const THREE_BROKERS = { controllers: 1, brokers: 3 }
 
 type Follow = (heading: string, options?: FollowOptions) => Promise<string>
@@ -117,7 +118,11 @@ describe('the manual: the common tasks of the guides', () => {
       const [dead, redriven, queues] = blocks('text')
       await follow('Creating a queue to practice on')
       const failing = startMailer(cluster, { SMTP: 'down' })
-      await untilShown(cluster, listDead!, dead!).finally(() => failing[Symbol.asyncDispose]())
+      try {
+        await untilShown(cluster, listDead!, dead!)
+      } finally {
+        await failing[Symbol.asyncDispose]()
+      }
       {
         await using mailer = startMailer(cluster)
         expectShown(redriven!, await runScript(cluster, redrive!))
@@ -142,6 +147,12 @@ describe('the manual: the common tasks of the guides', () => {
     'docs/command-line.md',
     () => THREE_BROKERS,
     async (follow) => void (await follow('Producing and consuming'))
+  )
+
+  walkthrough(
+    'docs/upgrading.md',
+    () => ONE_BROKER,
+    async (follow) => void (await follow('Rolling upgrade'))
   )
 
   it('has a walkthrough for every guide that shows output', () => {
