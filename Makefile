@@ -9,10 +9,10 @@ LONG := $(addprefix dist/test/system/,e2e/long/% interop/% console/browser/% fea
 	examples/% kubernetes/% platforms/%)
 # The system tests and the tests of tools. They belong to `make test-slow`, except for ALSO_FAST.
 SLOW_DIRS := dist/test/system/% dist/test/tools/%
-ALSO_FAST := dist/test/system/e2e/failover.test.js dist/test/system/docs/manual.test.js
+ALSO_FAST := dist/test/system/e2e/failover.test.js dist/test/system/docs/manual.test.js dist/test/system/docs/facts/%
 # These lists are expanded in recipes, after the build.
 SUITE = $(filter-out $(LONG),$(sort $(shell find dist/test -name '*.test.js')))
-FAST_FILES = $(ALSO_FAST) $(filter-out $(SLOW_DIRS),$(SUITE))
+FAST_FILES = $(filter $(ALSO_FAST),$(SUITE)) $(filter-out $(SLOW_DIRS),$(SUITE))
 SLOW_FILES = $(filter-out $(FAST_FILES),$(SUITE))
 SAMPLE_DIRS := $(patsubst %,dist/test/system/%/%,console diagnosis package features/queue features/records \
 	features/schema/registry) \
