@@ -358,7 +358,7 @@ export class LogManager {
     try {
       const wasBeingRemoved = this.#opened.checkpoints.get(name)?.isBeingRemoved === true
       const hosted = await this.#host(request, name, known)
-      // Until the mark is gone, a loss of the directory would not be reported.
+      // While the replica state says that the directory is being removed, its loss would not be reported.
       if (wasBeingRemoved) await this.#trySaveReplicaState()
       // The recovered log may end before the checkpointed recovery point.
       await this.#lowerRecoveryPoint(hosted)

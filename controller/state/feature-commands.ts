@@ -129,7 +129,8 @@ function checkNodes(image: MetadataImage, { brokers, controllers, level }: Final
 export function checkBrokerRelease(image: MetadataImage, brokerId: number, release: NodeRelease): Err | undefined {
   if (release.featureLevel >= image.featureLevel) return undefined
   return err(
-    // Release 0.2 would keep retrying after the second code. The first one makes it exit with the message.
+    // Release 0.2, which reports no version, would keep retrying after INVALID_UPDATE_VERSION. INCONSISTENT_CLUSTER_ID
+    // makes it exit with the message.
     release.version === '' ? 'INCONSISTENT_CLUSTER_ID' : 'INVALID_UPDATE_VERSION',
     `broker ${brokerId} runs release ${versionText(release.version)}, which supports feature levels up to ` +
       `${release.featureLevel}, but the cluster has finalized level ${image.featureLevel}. Start this broker with ` +

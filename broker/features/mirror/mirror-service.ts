@@ -193,7 +193,7 @@ async function verifyMirror(
   if (topicByName(deps.image(), topic)?.mirror?.name !== name) throw unknownCopy(name, topic)
   const { source } = deps.managers.get(name)
   const page = await resultOf(verifyPartition(deps, source, { topic, partition, offset, endOffset, checkKeys }))
-  // The client would take a login that the source refuses for its own.
+  // The error code is replaced, or the client would mistake the source's authentication failure for its own.
   if (!page.ok && !isRetriable(page.fault.code)) throw weirError('INVALID_CONFIG', page.fault.message, page.fault.hint)
   const { difference = null, ...counts } = valueOf(page)
   return { ...counts, difference }

@@ -549,7 +549,8 @@ export class SharePartition {
     const offset = this.#settings.isHoldEnabled ? this.#schedule.firstInLog : Infinity
     if (!this.#deps.loadedHolds.set(this.#partition, this.#groupId, offset)) return
     this.#deps.jobTopics.markEventually(this.id.topicId)
-    // The hold is too late for this swap, so a job that started now could lose its record.
+    // A compaction that is already swapping segments ignores the new hold. Acquisitions wait for it, because a job that
+    // started now could lose its record.
     const swap = this.#partition.log.cleanup.swapInProgress
     if (swap !== undefined) this.#boundary.spawn(this.#acquisitions.run(() => swap))
   }

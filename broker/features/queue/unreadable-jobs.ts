@@ -143,7 +143,7 @@ export class UnreadableJobs {
       this.#isProbing = false
       if (this.#isClosed || outcome?.fault?.message === range.fault.message) return
       this.#update(this.#ranges.filter((other) => other !== range))
-      // Another error can have another extent.
+      // The probe failed with a different error, which may affect a different range of offsets.
       if (outcome?.unreadableEnd !== undefined) return this.noteFailure(range.offset, outcome)
     }
   }

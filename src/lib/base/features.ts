@@ -44,7 +44,10 @@ export const FEATURE_LEVELS = {
   allAcls: 4,
   /** Adds `TierHead.isBackupOnly`. */
   backupHeads: 4,
-  /** Brokers publish the remote.backup.retention.ms of their files. One of release 0.4 only seems to disagree. */
+  /**
+   * Brokers publish the remote.backup.retention.ms of their files. Release 0.4 does not, so the values cannot be
+   * compared below this level.
+   */
   backupRetention: 4,
   /** Adds the upkeep state of a backup, and copies of its markers. */
   backupUpkeep: 4,

@@ -74,7 +74,7 @@ export function withoutSmallTail(chain: Chain, smallMax: number): Chain {
 
 /** Returns the indexes of a run of extents that should become a page. */
 export function nextPage(extents: readonly Extent[]): { readonly from: number; readonly to: number } | undefined {
-  // The tail is left for merging, unless that does not happen.
+  // The small extents at the end are left out so that they can be merged, but at most two pages' worth of them.
   const end = Math.max(smallStart(extents), extents.length - 2 * EXTENTS_PER_PAGE)
   for (let from = 0, to = 1; to <= end; to++) {
     if (extents[to - 1]!.level !== extents[from]!.level) from = to - 1

@@ -49,7 +49,8 @@ export class CommitBoundary {
 
   /** Adds the source's high watermarks, which must be read after all earlier input. Ignores outdated ones. */
   addSample(sampled: readonly number[]): void {
-    // A copy without an original cannot grow, but the others still need their parts of its commits.
+    // A negative end means that the source lacks the partition, so its copy cannot grow. It still takes part, because
+    // the other partitions must include the rest of its transactions.
     const ends = sampled.map((end, at) => (end < 0 ? this.#first[at]!.logEndOffset : end))
     const previous = this.#samples.at(-1)
     if (ends.every((end, at) => end >= Math.max(previous?.[at] ?? 0, this.#latest[at]!.logEndOffset)))

@@ -109,7 +109,8 @@ export class ContentScan {
     for (const objects of [packs(walk, image, progress), this.#tiers(walk, image, known, progress)]) {
       for await (const { bytes, damage, hidesObjects, key } of objects) {
         if (damage !== undefined && (!suspects.report(key) || hidesObjects)) progress.startMs = -1
-        // Saved requests must not become a burst of downloads, which would slow down producers.
+        // Pause in proportion to the bytes read. Otherwise unused budget would allow a burst of downloads, which would
+        // slow down producers.
         owedMs += (bytes / PART_BYTES_MAX) * this.#budget.requestMs
         for (; owedMs >= PAUSE_MS; owedMs -= PAUSE_MS) await this.#sleep(PAUSE_MS)
         const isDue = known === undefined && clock.monotonicMs() - this.#storedMs >= config['remote.upload.interval.ms']
@@ -210,7 +211,7 @@ async function* packs(walk: Walk, image: MetadataImage, progress: Progress): Asy
   const latest = currentBackup(image)?.latest
   if (latest === undefined || progress.cursor.startsWith('tier/')) return
   const ranges = new Map<string, Batches[]>()
-  // A page lists no pack of a later round.
+  // A page refers only to packs of its own round or earlier ones, so older pages can be skipped.
   const firstSequence = sequenceOfBackupKey(progress.cursor.slice('pack/'.length)) ?? 0
   const skips = (key: string) => (sequenceOfBackupKey(key) ?? Infinity) < firstSequence || walk.skips!(key)
   for await (const needed of walkRound({ ...walk, depth: 'structure', skips }, latest.key)) {

@@ -135,7 +135,7 @@ export class BackupCoordinator {
     this.#isRunning = true
     this.#requests.startRound()
     try {
-      // A failover must not make partitions stale.
+      // Partial points begin only after an interval of failures, so that a brief failover does not cause one.
       const mayBePartial = startMs - this.#failingSinceMs >= this.#intervalMs || this.#requests.isLastAttempt
       problems = await this.#delegation.run(this.archiveId, mayBePartial)
     } catch (error) {

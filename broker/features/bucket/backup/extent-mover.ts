@@ -92,7 +92,7 @@ export class ExtentMover {
     const move = this.#move
     if (extent.endOffset <= move.fromOffset || from >= this.resumeOffset) return false
     if (!('packs' in move)) return move.kind === 'refresh' || from === this.#chain.baseOffset
-    // A page lists no pack of a later round.
+    // A page refers only to packs of its own round or earlier ones, so older pages can be skipped.
     return extent.level > 0 ? sequenceOf(extent) >= move.firstSequence : move.packs.has(extent.pack.key)
   }
 

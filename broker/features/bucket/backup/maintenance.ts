@@ -121,7 +121,7 @@ export class BackupMaintenance {
   beforeRound(): void {
     const left = this.#rounds.repairs
     const fresh = this.verifier.damage('current').filter((one) => !this.#handedOver.has(one))
-    // The rotation keeps damage that no replica can repair from hiding the rest.
+    // Each round takes the next slice of the list, so that unrepairable damage at its start cannot starve the rest.
     const next = this.#repairCursor + REPAIRS_PER_ROUND
     this.#repairCursor = next < fresh.length ? next : 0
     const damage = fresh.slice(this.#repairCursor, this.#repairCursor + REPAIRS_PER_ROUND)

@@ -45,7 +45,7 @@ export class BackupStatus {
     const summary = (point: RoundRef | undefined) => (point ? { sequence: point.sequence, timeMs: point.timeMs } : null)
     const oldest = newest && (state?.floor ?? newest)
     const newestImage = await this.#imageOf(newest)
-    // The coordinator's own timer rests during a round, which can be long.
+    // The coordinator does not check the suspects by itself during a round, which can be long.
     coordinator?.checkSuspects()
     const verifier = coordinator?.maintenance.verifier
     const verified = coordinator?.findings

@@ -75,7 +75,8 @@ export class BackupSweeper {
     const { key, sequence, timeMs } = found.sequence > old.sequence ? found : old
     const expired = listed.flatMap((point) => (point.sequence < sequence ? [point.key, otherKey(point.key)!] : []))
     const floor = { archiveId: archive.id, key, sequence, timeMs }
-    // The controller rejects either this or a topic restore that would lose its marker.
+    // Announce the new floor first. If a concurrent topic restore needs an expired point, the controller rejects either
+    // that restore or this commit.
     if (sequence > old.sequence && supports(image, 'backupUpkeep')) await commit({ ...floor, role: 'next-floor' })
     // The markers go first, so that every listed point can be restored.
     await deleteExpired(archive, sequence - 1, expired)

@@ -242,7 +242,8 @@ export class BackupVerifier {
       if (age === 'current' && !omits && omittedSequence > 0) await save('omitted', [], 0)
     }
     const points = new Set([...this.findings.values()].flatMap(({ olderPoints }) => [...olderPoints]))
-    // In this order, a failover cannot lose a key that moves to the older ones.
+    // Store the older damage first, so that a failover between the two writes cannot lose a key that moves from the
+    // current list to the older one.
     await store('older-damage', 'older', upkeepOf(state).olderKeys, [...this.#damagedPoint, ...points, ...skippedLeads])
     await store('damage', 'current', upkeepOf(state).damagedKeys, [])
   }

@@ -116,7 +116,8 @@ export class VerifyJobs {
           const selected = await this.#select(bucket, request)
           const bucketOf = (id: string, { remote }: MetadataImage) => {
             if (request.url === '') return open(archives.bucketOf(id).url)
-            // As in a restore, the archives that were beside the point's are expected beside it.
+            // As in a restore, an archive that had the same URL as the point's archive is assumed to have moved with
+            // it.
             const url = remote.archives.get(id)?.url
             return url === undefined || url === remote.archives.get(archiveIdOf(selected.point.key))?.url
               ? bucket

@@ -69,7 +69,7 @@ async function findPointWith(
   }
   const end = points.filter(({ sequence }) => sequence < listed.sequence).length
   const beforeDeletion = deletedMs === undefined ? undefined : pointAt(points, deletedMs)
-  // The distances grow from 1 to the oldest point.
+  // Sample the earlier points at exponentially growing distances, from the previous one to the oldest.
   const samples = Array.from({ length: SAMPLES_MAX }, (_, step) => end - Math.round(end ** (step / (SAMPLES_MAX - 1))))
   for (const sample of new Set([beforeDeletion ? points.indexOf(beforeDeletion) : -1, ...samples, points.length - 1])) {
     if (points[sample] === undefined || !(await hasTopic(sample))) continue

@@ -31,7 +31,8 @@ export class GapPlan {
 
   /** Rejects with ObjectStoreError instead of guessing, because every leader must write the same marker. */
   async outcomeOf(producerId: number, offset: number): Promise<'ABORT' | 'COMMIT'> {
-    // It may have been aborted in the gap, and its producer's next commit would expose its records.
+    // The transaction may have been aborted in the gap. If it stayed open, its producer's next commit would expose its
+    // records.
     if (!this.isTiered(offset)) return 'ABORT'
     const { root, startOffset } = this.#head!
     const retained = Math.max(offset, startOffset)

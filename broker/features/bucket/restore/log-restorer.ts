@@ -144,7 +144,8 @@ export class LogRestorer {
     }
     await run.change(() => {
       flush()
-      // A leader may postpone these markers, but a running coordinator would not notice them.
+      // Abort the open transactions now. A leader could do that later, but a coordinator that has already loaded the
+      // log would not notice the markers.
       throwIf(new CopyWriter(run.partition, this.#deps, noop).abortOpen()?.fault)
     })
   }

@@ -134,7 +134,9 @@ function topicUnit(point: RestorePoint, topic: SelectedTopic, featureLevel: numb
     const head = borrowedHead(point, backup)
     return head === undefined || isDownloaded ? [] : [{ kind: 'tierHead', topicId, partition, head }]
   })
-  // The steps must stay the same if a lost index returns. Release 0.4 counts the heads.
+  // A lost index hides the heads of its partitions, but the division into steps must stay the same if it returns. Head
+  // records therefore do not count toward a step's size, except at the feature levels of release 0.4, which includes
+  // them.
   const uncounted = featureLevel >= FEATURE_LEVELS.topicRestore ? heads.length : 0
   return { topic: stepTopic(topic), records: [...records, ...heads], uncounted }
 }

@@ -106,7 +106,8 @@ export class PieceWriter {
     const openOffsets = this.#openTransactions().map(({ currentTxnStartOffset }) => currentTxnStartOffset)
     const firstLostOffset = this.#plan.firstLostOffset(openOffsets, fromOffset, canStoreGap ? toOffset - fromOffset : 0)
     await recordLoss(this.#deps, this.#run, { firstLostOffset, fromOffset, toOffset })
-    // The gap may come with a new leader epoch. Until then, a follower could keep the real batches.
+    // Recording the gap may start a new leader epoch. If the gap were filled before that, a follower could keep the
+    // original batches.
     if (canStoreGap && !this.#gaps().some((gap) => gap.fromOffset <= fromOffset && gap.toOffset >= toOffset))
       throw weirError('LEADER_NOT_AVAILABLE', 'waiting for the metadata that records a gap')
     // With the new epoch, a replica that has the real batches notices that its log differs.

@@ -32,7 +32,8 @@ export interface CheckedPoint {
 
 /** Rejects with a WeirError that names the damage and an intact point, unless the loss can be and is accepted. */
 export async function checkPoint(preflight: Preflight, listed: ListedPoint): Promise<CheckedPoint> {
-  // A request that waits for them anyway must not time out over the segments of thousands of partitions.
+  // Checking the backup-only segments of thousands of partitions could time out. It is unnecessary if the restore waits
+  // for missing downloads anyway.
   const skipsBackupOnly = preflight.waitsForDownloads === true && preflight.isTiered !== true
   const check = { ...preflight, skipsBackupOnly, depth: 'existence', pace: () => Promise.resolve() } as const
   const found = await findDamage(check, listed).catch(asDamage)

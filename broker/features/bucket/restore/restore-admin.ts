@@ -80,7 +80,8 @@ export class RestoreAdmin {
     const unskippable = request.acceptLoss
       ? checkFeatureLevel(deps.image(), FEATURE_LEVELS.topicRestore, 'skipping damaged objects')
       : undefined
-    // Release 0.4 cannot store gaps. A partition can wait for a higher level only if it lacks nothing but downloads.
+    // Skipping damaged records leaves a gap, which release 0.4 cannot store. The restore may still begin if only
+    // objects that it downloads are damaged: their partitions then wait until the upgrade is finalized.
     if (!lacksOnlyDownloads(checked) || request.downloadedTopics.length > 0) throwIf(unskippable)
     if (unskippable !== undefined) {
       const message = `${unskippable.message}, so a damaged partition will wait; ${damageRemedy(deps.image())}`
@@ -184,7 +185,7 @@ export class RestoreAdmin {
     const found = await this.#findTopic({ ...request, acceptLoss: true }).catch((error: unknown) => {
       if (!(error instanceof WeirError) || error.name === 'REQUEST_TIMED_OUT') throw error
     })
-    // A request without consent must not succeed on a topic that lacks records.
+    // If the finished restore accepted a loss, a repeated request succeeds only if it accepts the loss too.
     const hasConsent = request.acceptLoss || !source.acceptsLoss
     if (found?.original.id !== source.sourceTopicId || found.point.timeMs !== source.pointTimeMs || !hasConsent)
       throw weirError('TOPIC_ALREADY_EXISTS', message, hint)
@@ -272,7 +273,8 @@ export class RestoreAdmin {
       const { point: listed, warnings } = await selectPoint(open(url), query, this.#pause)
       const check = {
         bucket: open(url),
-        // Once a restore has begun, an earlier point is no remedy, and the leaders report what they still lack.
+        // A running restore cannot switch to an earlier point, so damage does not fail the request. The leaders report
+        // the records that they still lack.
         acceptsLoss: acceptLoss === true || image.restore !== undefined,
         waitsForDownloads: acceptLoss === undefined && !dryRun,
         isTiered: image.restore === undefined ? tiered === true : image.restore.isTiered === true,

@@ -49,7 +49,8 @@ export async function selectPoint(bucket: Bucket, query: PointQuery, pause: () =
   if (candidates.length === 1) return { point: candidates[0]!.point!, warnings }
   const inspected: InspectedCandidate[] = []
   for (const candidate of candidates) inspected.push(await inspect(bucket, candidate, pause))
-  // An archive that is too new leaves the time to its predecessor, but never to an unrelated cluster.
+  // An archive without a point at the requested time is dropped only if its predecessor is a candidate. Otherwise the
+  // point of an unrelated cluster could be chosen.
   const hasPredecessor = ({ formerIds, restore }: InspectedCandidate) =>
     candidates.some(({ archiveId }) => archiveId === restore?.archiveId || formerIds.includes(archiveId))
   const all = inspected.filter((one) => one.point !== undefined || !hasPredecessor(one))

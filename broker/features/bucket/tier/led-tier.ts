@@ -198,7 +198,7 @@ export class LedTier {
       this.#pending = undefined
       throwIf(rejection)
     } finally {
-      // An empty head is decided again, because tiering may have been turned back on.
+      // The proposal of an empty head is not retried as it is, because tiering may have been turned back on.
       if (archives.writable === undefined || this.#pending?.proposal.head.root === undefined) this.#pending = undefined
     }
   }
@@ -217,10 +217,11 @@ export class LedTier {
     const empty = { ...NO_TIER, sequence, discardedOffset, isBackupOnly }
     // The first head is empty. It ensures that a purge of the topic also sweeps uploads that were never committed.
     if (base === NO_TIER || this.#isDiscarded || this.#isOutdated(base)) return empty
-    // Turning tiering on uploads nothing again.
+    // When tiering is turned on, the tier adopts the backup-only segments without uploading them again.
     if (base.isBackupOnly && isTiered)
       return base.endOffset <= log.highWatermark ? { ...base, sequence, isBackupOnly, basis: undefined } : undefined
-    // The due records may follow a change of settings that keeps them out of the bucket.
+    // Catch up with the metadata first: the records may have been written after their topic was excluded from the
+    // bucket.
     if (isBackupOnly && this.#uploadable.length > 0)
       await this.#deps.slots.uploads.run(0, () => this.#deps.currentImage())
     const target = { archiveId, topicId, partition, sequence }
@@ -265,7 +266,10 @@ export class LedTier {
     return { ...to, upload }
   }
 
-  /** A head has both kinds of change, so that neither a long copy nor a busy producer starves the other. */
+  /**
+   * Uploads both replacements and new segments for the next head, so that neither a long copy nor a busy producer
+   * starves the other.
+   */
   async #uploadChanges(to: Destination, base: TierHead, earlier: Uploaded | undefined): Promise<Uploaded> {
     // The earlier attempt may have failed because of a node that must be replaced.
     const replace = await this.replacements.prepare(to, base, earlier?.replace ?? [])

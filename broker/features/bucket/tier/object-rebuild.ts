@@ -32,7 +32,8 @@ export async function rebuildObject(
     return true
   }
   if (key === owner.key) {
-    // A node may still be cached. An index has producer state that the log has forgotten.
+    // A manifest node can be rebuilt if it is still cached. A segment index cannot, because it has producer state that
+    // the log no longer has.
     return rebuild(getObject(archives, owner, noop), async () =>
       key.endsWith('.node') ? [verifyBytes(encodeObject(MANIFEST_NODE, await loadNode(owner)), owner)] : undefined
     )

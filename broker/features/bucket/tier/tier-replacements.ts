@@ -216,7 +216,7 @@ export class TierReplacements {
       await this.#visit(to, pass, child, done)
       if (isFull(done) || pass.skipsLeft === 0) return
     }
-    // A replacement is passed only once it is in the manifest, because its commit can fail.
+    // The pass does not advance beyond a replacement until that is in the manifest, because its commit can fail.
     if (done.length === 0) pass.offset = entry.endOffset
   }
 

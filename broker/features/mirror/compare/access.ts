@@ -160,7 +160,8 @@ function describeFindings(sides: Sides, findings: readonly Finding[], verdicts: 
     const others = resources.length > 1 ? ` (access also differs for ${listResources(resources.slice(1))})` : ''
     const remedy = remedyFor(causeOf(example), example, verdicts.explain(resource.type, resource.name, example))
     const text = `${requestText(example)}${others}; ${remedy}`
-    // With copied ACLs, release 0.4 warned that this cluster is open, and promoted.
+    // If ACLs are copied but this cluster allows access by default or enforces none, release 0.4 only warned and
+    // allowed the promotion. That case remains a warning.
     const wasWarning = sides.mirror.settings.copyAcls && ['default', 'enforcement'].includes(causeOf(example))
     const isAdvisory = refused.length === 0 || wasWarning
     return difference(isAllowedHere ? 'expose' : 'deny', nameOf(example), text, { isAdvisory })

@@ -45,7 +45,7 @@ export type CompareArea = (sides: Sides) => Promise<readonly Difference[]>
 interface Details {
   readonly topic?: string
   readonly group?: string
-  /** Set if release 0.4 warned of this difference and promoted. Programs rely on that, so it is not refused. */
+  /** Set if the difference causes only a warning. Programs rely on that where release 0.4 allowed the promotion. */
   readonly isAdvisory?: boolean
 }
 

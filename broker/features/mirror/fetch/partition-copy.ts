@@ -176,7 +176,7 @@ export class PartitionCopy {
   #recover(): void {
     this.#failures = 0
     this.#reason = ''
-    // Progress says nothing about a tombstone that was missed earlier.
+    // While the purge mark is set, a successful fetch does not rule out that a tombstone was missed earlier.
     if (!this.mark.isSet || this.suspicion?.code !== 'purged') this.suspicion = undefined
   }
 

@@ -62,7 +62,10 @@ export async function readRevision(call: client.BrokerCall): Promise<number> {
   return revision
 }
 
-/** Resolves with undefined if the registry's coordinator runs release 0.4, which only this cluster's may. */
+/**
+ * Resolves with undefined if the registry's coordinator runs release 0.4. That is possible only for this cluster's
+ * registry, not for the source's.
+ */
 export async function readSummary(call: client.BrokerCall): Promise<RegistrySummary | undefined> {
   const { error, summary } = await call(methods.schemas.listSubjects, { ...NO_SUBJECTS, withSummary: true })
   if (error !== null) throw weirError('INVALID_CONFIG', error.message)

@@ -93,7 +93,7 @@ export class LetterScan {
     if (range === undefined) return { ...NO_PROGRESS, ranges: [] }
     const { endOffset, partition } = range
     const { groupId } = this.#queue
-    // The stored position counts, not the cursor's, because another redrive may have moved it.
+    // Use the stored position instead of the cursor's, because another redrive may have moved it.
     const position = this.#storedPosition(partition) ?? START
     if (position.offset >= endOffset || !this.#isNeeded) return { ...NO_PROGRESS, ranges: others }
     const source = { ...this.#topic, partition, groupId, offset: position.offset, endOffset }

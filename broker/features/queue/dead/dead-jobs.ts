@@ -485,7 +485,8 @@ export class DeadJobs {
   #recount(): void {
     const states = this.#owner.states()
     if (states === undefined) return
-    // With the mark, a topic keeps these letters even after the group has named another one.
+    // The job mark makes a topic keep the letters of redriven jobs, even after the group has switched to another
+    // dead-letter topic.
     for (const letter of this.#owner.settings().isHoldEnabled ? this.redriven.lowestCopies : [])
       if (!this.#deps.letters.isInternal(letter)) this.#deps.jobTopics.markEventually(letter.topicId)
     states.deadLetters = this.#unindexed + this.indexed

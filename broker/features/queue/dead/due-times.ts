@@ -110,7 +110,7 @@ export async function readDueTimes(
   for (const job of jobs) {
     if (times.has(job.offset)) continue
     let failure: Fault | undefined
-    // A letter spares a download from the bucket.
+    // If the record is only in the bucket, try its dead letter first, which avoids a download.
     for (const read of job.offset < source.localLogStartOffset() ? [fromLetter, fromLog] : [fromLog, fromLetter]) {
       if (!times.has(job.offset)) failure = (await read(job).then(() => undefined, toFault)) ?? failure
     }

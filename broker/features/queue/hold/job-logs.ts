@@ -43,7 +43,7 @@ function awaitsMarks(image: MetadataImage): boolean {
   if (!supports(image, 'jobTopics')) return true
   const { firstCheckedEpochs = [], partitions = [] } = coordinatorTopic(image, OFFSETS_TOPIC) ?? {}
   if (supports(image, 'queueHolds')) return firstCheckedEpochs.some((epoch) => epoch > 0)
-  // Release 0.4 confirms nothing, so an election has to count instead.
+  // A coordinator of release 0.4 never confirms its marks, so wait only until each partition has elected a leader.
   return partitions.some(({ leader, leaderEpoch }, at) => leader < 0 && leaderEpoch <= (firstCheckedEpochs[at] ?? -1))
 }
 

@@ -46,7 +46,8 @@ export async function listQueues(
   const stored = valueOf(deps.groups.listShareTopics(() => true))
   valueOf(await deps.groups.confirmShareTopics())
   const isSelected = ({ topicId }: { readonly topicId: string }) => selected.has(topicId)
-  // Release 0.4 selects no topics. It would mistake a holder of letters for a queue that reads them.
+  // A caller of release 0.4 selects no topics, and so gets no queues that only hold dead letters in a topic. It would
+  // mistake them for queues that read that topic.
   const holders = (await listHeldLetters(deps, stored)).filter(isSelected).map((one) => ({ ...NOT_READING, ...one }))
   const queues = await describeQueues(deps, selected.size === 0 ? stored : stored.filter(isSelected))
   return {

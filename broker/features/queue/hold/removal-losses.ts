@@ -53,7 +53,7 @@ export class RemovalLosses {
 
   constructor(deps: RemovalDependencies, hosted: HostedLog, replica: Partition, removal: Removal) {
     const image = deps.image()
-    // One feature level has queues but no marks, so any trimmed topic may have jobs.
+    // The feature level before job marks already has queues, so at that level any trimmed topic may have jobs.
     const lacksMarks = removal.by === 'trim' && image.featureLevel === FEATURE_LEVELS.jobTopics - 1
     const jobsEnd = lacksMarks ? Infinity : markedEnd(deps, hosted)
     this.#deps = deps

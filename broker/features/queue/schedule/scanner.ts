@@ -74,7 +74,7 @@ function scanBatch(batch: Uint8Array, first: number, last: number, rules: ScanRu
     }
   } catch (error) {
     if (!(error instanceof WeirError)) throw error
-    // Their deliveries fail with the same error, which reports it.
+    // Treat the undecodable records as ready. Their deliveries fail with the same error, and report it.
     const keyHash = rules.readsKeys ? NO_KEY : undefined
     for (; offset <= last; offset++) to.push({ offset, dueMs: 0, keyHash, problem: undefined })
   }

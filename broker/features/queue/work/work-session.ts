@@ -230,7 +230,7 @@ export class WorkSession implements LinkOwner {
 
   /** Points the links at the current leaders of the worker's partitions. */
   metadataChanged(): void {
-    // Claims do not wait for the join.
+    // Jobs that the worker reclaims need their links before it has joined the group.
     if (this.#state === 'closed' || (this.#state !== 'working' && this.jobs.reclaimable.length === 0)) return
     const image = this.#deps.image()
     const topics = this.#topics.map((name) => topicByName(image, name))
@@ -320,7 +320,7 @@ export class WorkSession implements LinkOwner {
       this.#links.delete(leader)
       this.#links.set(leader, link)
     }
-    // Slots that are on offer may come back unused.
+    // A link that still has slots may return them unused.
     for (const link of this.#links.values()) if (link.slots > 0) return
     for (const link of this.#links.values()) link.pass()
   }

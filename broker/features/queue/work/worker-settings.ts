@@ -106,7 +106,7 @@ export class WorkerSettings {
     line.length++
     try {
       return await line.queue.run(async () => {
-        // A leave waits in the line only so that it does not overtake its join.
+        // A leave applies no settings. It is queued only so that it does not overtake the same member's join.
         if (memberEpoch === LEAVE_EPOCH) return heartbeat()
         if (clock.monotonicMs() > deadlineMs) throw notApplied(`other workers took more than ${WAIT_MS_MAX} ms`)
         const warning = await this.#apply(worker, settings.entries)
