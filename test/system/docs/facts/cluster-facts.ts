@@ -15,7 +15,6 @@ const history = (name: string) => `metadata-history: RETENTION.${name}.entries, 
 
 export const CLUSTER_FACTS: Facts = {
   // Ports and processes.
-  '^This needs feature level \\d\\.$': 'features: liveConfig',
   'cannot start restarts': 'child-policy: NODE_BACKOFF.maxMs',
   'adds the schema registry on': numberAfter(
     'deploy/helm/weir/templates/services.yaml',
@@ -57,10 +56,6 @@ export const CLUSTER_FACTS: Facts = {
   'must match all filters': 'record-filter: TERMS_MAX, TEXT_BYTES_MAX',
 
   // Failover and maintenance.
-  'Eligible leader replicas|a returning replica cannot tell|keeps its last ISR': 'features: diskFaults',
-  'it cannot rejoin an ISR': 'features: drainIntents',
-  'is its `broker.host.id`': 'features: hostIds',
-  'The second command needs|Give them up below': 'features: lineage',
   'may stall writes for': [setting('replica.lag.time.max.ms'), 2 * setting('replica.lag.time.max.ms')],
   'until this one stops': 'stop-service: RESERVATION_MS',
   'Leadership returns after': setting('leader.rebalance.delay.ms'),
@@ -112,8 +107,6 @@ export const CLUSTER_FACTS: Facts = {
   'entries or `log.quarantine': 'quarantine/quarantine: QUARANTINE_ENTRIES_MAX',
   'the oldest are merged': 'data-loss-commands: DELETED_TOPIC_LOSSES_MAX',
   'is recorded as `log-fail|losses and their|truncations below|quarantined records. Finalize': 'features: diskFaults',
-  'reports as corrupt on the leader|This needs feature level \\d and `alter`|abort hanging transactions \\(below':
-    'features: lineage',
 
   // Balancing.
   'decommissioning ignores sizes': 'planned-moves: PLANNED_MOVES_MAX',

@@ -36,6 +36,7 @@ export const FEATURE_FACTS: Facts = {
   '^`\\w+Jobs?` \\||letters from before|Still running, from': 'features: jobQueues',
   'topic that may have jobs': 'features: jobTopics',
   'jobs survive leader changes|if they died below|a queue of workers without a dead-letter': 'features: jobQueues',
+  'can defer for at most': [{ about: constant('running-job', 'SHORT_DELAY_MS_MAX') }, 'features: queueHolds'],
   'Turning holds off': 'features: queueHolds',
   'has had no workers for': setting('offsets.retention.minutes'),
   'Brokers check them every': 'queue-marks: CHECK_MS',

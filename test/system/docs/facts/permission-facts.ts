@@ -13,7 +13,7 @@ export const PERMISSION_FACTS: Readonly<Record<string, readonly (ActionName | Op
   'those of the new name differ|weir topic undelete': ['alterCluster'],
   'and joins no group': ['Data/Fetch'],
   'a controller failover ends it': ['Admin/ReserveStop'],
-  'This needs feature level \\d and': ['Data/AcceptLoss'],
+  '^This needs `\\w+` on the cluster:': ['Data/AcceptLoss'],
   'omit settings without': ['describeTopicConfigs'],
   'reveals all ACLs': ['Admin/DescribeAcls', 'Admin/ListUsers', 'Data/DescribeLogDir'],
   'reveals all topics': ['Admin/ListConfigResources'],

@@ -31,7 +31,7 @@ const UNITS: readonly (readonly [pattern: string, kind: Quantity['kind'], factor
   ['/8', 'fraction', 1 / 8],
   ['million', 'count', 1e6]
 ]
-const WORDS = 'one two three four five six seven eight nine ten eleven twelve'.split(' ')
+export const WORDS = 'one two three four five six seven eight nine ten eleven twelve'.split(' ')
 
 const UNIT = String.raw`(?:${UNITS.map(([pattern]) => pattern).join('|')})(?!\w)`
 /** Not a part of a name such as SHA-256, of a power, or of an address. */

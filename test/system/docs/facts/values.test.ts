@@ -4,7 +4,8 @@ import { expect } from 'chai'
 
 import { formatValue, parseValue } from '../../../../src/lib/config/keys.ts'
 import { expectOnly, MANUAL } from './manual-statements.ts'
-import { FILES, SETTINGS, sourceOf, wordAfter } from './source-values.ts'
+import { WORDS } from './quantities.ts'
+import { constant, FILES, SETTINGS, sourceOf, wordAfter } from './source-values.ts'
 
 const defaultOf = (name: string) => formatValue(SETTINGS.get(name)!.default)
 
@@ -15,6 +16,16 @@ const DEFAULTS: readonly (readonly [RegExp, () => string])[] = [
   [/^`([A-Z_]+)` \(default\)/g, () => wordAfter('schema/settings', 'return { compatibility: ')],
   [/`'(\w+)'` \(the default\)/g, () => wordAfter('consumer-settings', 'from: options.from ?? ')],
   [/`from` defaults to `'(\w+)'`/g, () => wordAfter('consumer-settings', ', from = ')]
+]
+
+const inWords = (file: string, name: string) => () => WORDS[constant(file, name) - 1]!
+
+/** The first group of each pattern is a limit in words, which numbers.test.ts does not see. */
+const SPELLED_LIMITS: typeof DEFAULTS = [
+  [/last (\w+) batches of (?:an|every) idempotent/g, inWords('tracked-producer', 'PRODUCER_WINDOW')],
+  [/Beyond (\w+) per partition, or/g, inWords('data-loss-commands', 'PARTITION_LOSSES_MAX')],
+  [/(\w+) measured round trips/g, inWords('broker-sessions', 'RECONNECT_ROUND_TRIPS')],
+  [/at least (\w+) heartbeats/g, inWords('broker-readiness', 'SILENT_HEARTBEATS_MAX')]
 ]
 
 const ASSIGNMENTS = MANUAL.flatMap(({ page, text }) =>
@@ -36,8 +47,8 @@ describe('the values in the manual', () => {
     expect(wrong.map(({ name, where }) => `${where}, but the default is ${defaultOf(name)}`)).to.deep.equal([])
   })
 
-  for (const [pattern, actual] of DEFAULTS) {
-    it(`give the default in ${pattern}`, () => {
+  for (const [pattern, actual] of [...DEFAULTS, ...SPELLED_LIMITS]) {
+    it(`agree with the code in ${pattern}`, () => {
       expectOnly(pattern, [actual()])
     })
   }
