@@ -9,7 +9,7 @@ LONG := $(addprefix dist/test/system/,e2e/long/% interop/% console/browser/% fea
 	examples/% kubernetes/% platforms/%)
 # The system tests and the tests of tools. They belong to `make test-slow`, except for ALSO_FAST.
 SLOW_DIRS := dist/test/system/% dist/test/tools/%
-ALSO_FAST := dist/test/system/e2e/failover.test.js dist/test/system/docs/manual.test.js dist/test/system/docs/facts/%
+ALSO_FAST := $(addprefix dist/test/system/,e2e/failover.test.js docs/manual.test.js docs/code-layout.test.js docs/facts/%)
 # These lists are expanded in recipes, after the build.
 SUITE = $(filter-out $(LONG),$(sort $(shell find dist/test -name '*.test.js')))
 FAST_FILES = $(filter $(ALSO_FAST),$(SUITE)) $(filter-out $(SLOW_DIRS),$(SUITE))

@@ -35,6 +35,7 @@ import { commands, globalOptions } from './command-line.ts'
 import { comparisonTables, headlineTable } from './figures.ts'
 import { FIGURES_SECTIONS } from './figures-tables.ts'
 import { codesOfAlert, FINDING_SECTIONS } from './finding-tables.ts'
+import { importTables } from './import-table.ts'
 import { code, table } from './markdown.ts'
 import { CONDITIONAL_PERMISSIONS, PERMISSIONS } from '../../support/permission-table.ts'
 
@@ -70,6 +71,7 @@ export const GENERATED_SECTIONS: Readonly<Record<string, () => string>> = {
   'headline-figures': headlineTable,
   'kafka-comparison': comparisonTables,
   ...FIGURES_SECTIONS,
+  'import-rules': () => importTables(),
   errors: errors,
   permissions: permissions,
   'conditional-permissions': conditionalPermissions,
