@@ -3,6 +3,7 @@
 import { expect } from 'chai'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 
@@ -146,7 +147,105 @@ describe('the manual: the common tasks of the guides', () => {
   walkthrough(
     'docs/command-line.md',
     () => THREE_BROKERS,
-    async (follow) => void (await follow('Producing and consuming'))
+    async (follow) => {
+      for (const heading of ['Producing and consuming', 'CSV', 'Searching records', 'Reading a time range'])
+        await follow(heading)
+      await follow('Switching between clusters', { replace: { 'broker-1:7201': cluster.broker(1).grpc } })
+    }
+  )
+
+  walkthrough(
+    'docs/operations.md',
+    () => THREE_BROKERS,
+    async (follow) => {
+      await follow('Managing topics', { ignoresNumbers: true })
+      await follow('Changing the number of partitions or replicas')
+      await follow('Managing consumer groups')
+      await follow('Resetting offsets')
+      await follow('Retention')
+      await follow('Undeleting a topic')
+      await follow('Checking that a node can stop')
+      await follow('Taking a broker out of service', { ignoresNumbers: true })
+      await follow('Log compaction and tombstones', { ignoresNumbers: true })
+    }
+  )
+
+  walkthrough(
+    'docs/scaling.md',
+    () => ({ controllers: 1, brokers: 4 }),
+    async (follow) => {
+      const assignment = Array.from({ length: 12 }, (_, partition) =>
+        [0, 1, 2].map((index) => 1 + ((partition + index) % 3))
+      )
+      await cluster.use(({ admin }) => admin.createTopic({ name: 'flights', assignment }))
+      // A plan needs a load report from every broker.
+      await untilShown(cluster, 'weir cluster balance', 'to start, run again with --execute')
+      await follow('Balancing the cluster')
+      await follow('Throttling')
+      await follow('Partition reassignment', { ignoresNumbers: true })
+      const blocks = (language: string) => blocksUnder('docs/scaling.md', 'Decommissioning a broker', language)
+      const [moveReplicas, unregister] = blocks('sh')
+      const [moved, unregistered] = blocks('text')
+      expectShown(moved!, await runScript(cluster, moveReplicas!))
+      await cluster.stop(cluster.broker(4))
+      expectShown(unregistered!, await runScript(cluster, unregister!))
+      await follow('Automatic balancing')
+    },
+    ['Decommissioning a broker']
+  )
+
+  walkthrough(
+    'docs/configuration.md',
+    () => THREE_BROKERS,
+    async (follow) => {
+      await runScript(cluster, 'weir topic create flights')
+      await follow('Changing settings at run time')
+      await follow('Finding where a value comes from')
+      await follow('Topic defaults')
+      await follow('Shortening a retention')
+      await follow('Configuring groups')
+    }
+  )
+
+  walkthrough(
+    'docs/schemas.md',
+    () => ({ ...ONE_BROKER, schemaRegistry: true }),
+    async (follow) => {
+      writeFileSync(join(cluster.dir, 'order.avsc'), blocksUnder('docs/schemas.md', 'Registering a schema', 'json')[0]!)
+      await follow('Registering a schema')
+      await follow('Changing a schema')
+    }
+  )
+
+  walkthrough(
+    'docs/security.md',
+    () => ({ ...ONE_BROKER, secure: true }),
+    async (follow) => {
+      for (const heading of ['Managing users', 'Authorization and ACLs', 'Quotas']) await follow(heading)
+    }
+  )
+
+  walkthrough(
+    'docs/monitoring.md',
+    () => ({ controllers: 3, brokers: 3 }),
+    async (follow) => {
+      await cluster.waitUntilHealthy()
+      await follow('Cluster health', { ignoresNumbers: true })
+    }
+  )
+
+  walkthrough(
+    'docs/troubleshooting.md',
+    () => THREE_BROKERS,
+    async (follow) => {
+      await runScript(cluster, 'weir topic create orders --partitions 3')
+      await cluster.stop(cluster.broker(3))
+      await cluster.waitUntil(
+        'shrunken ISRs',
+        async (admin) => (await admin.listPartitions(['orders'], true)).length === 3
+      )
+      await follow('Finding the cause', { ignoresNumbers: true })
+    }
   )
 
   walkthrough(

@@ -29,7 +29,7 @@ export const CONFIG_DIFFERENCES: readonly IntendedDifference[] = [
     cost: 'Tools show more values and synonyms'
   },
   {
-    here: 'If brokers differ in a [setting that deletes data](configuration.md#settings-that-delete-data), all use the safest value',
+    here: 'If brokers differ in a [setting that deletes data](reference/configuration.md#settings-that-delete-data), all use the safest value',
     kafka: 'Each broker applies its own value',
     why: 'One misconfigured leader would delete the records on all replicas',
     cost: 'A shorter retention for one broker frees no space'

@@ -39,7 +39,7 @@ export const FEATURE_FACTS: Facts = {
   'can defer for at most': [{ about: constant('running-job', 'SHORT_DELAY_MS_MAX') }, 'features: queueHolds'],
   'Turning holds off': 'features: queueHolds',
   'has had no workers for': setting('offsets.retention.minutes'),
-  'Brokers check them every': 'queue-marks: CHECK_MS',
+  'holds that protect jobs every': 'queue-marks: CHECK_MS',
   'ranges of consecutive dead jobs|more that ran out of attempts': setting('share.partition.max.record.locks'),
   'An idle `Work` stream': 'work-session: IDLE_MS + HEARTBEAT_MS',
 

@@ -10,7 +10,8 @@ import type { OperationName } from '../../../../src/lib/access/operations.ts'
 export const PERMISSION_FACTS: Readonly<Record<string, readonly (ActionName | OperationName)[]>> = {
   // Topics and the cluster.
   'on the original, ': ['Backups/RestoreTopic', 'deleteTopic'],
-  'those of the new name differ|weir topic undelete': ['alterCluster'],
+  'those of the new name differ|^An undelete needs': ['alterCluster'],
+  '^A consumer needs': ['Data/Fetch', 'Groups/Join', 'Data/Produce'],
   'and joins no group': ['Data/Fetch'],
   'a controller failover ends it': ['Admin/ReserveStop'],
   '^This needs `\\w+` on the cluster:': ['Data/AcceptLoss'],
