@@ -58,7 +58,7 @@ export interface Feature {
   readonly shareGroupHooks?: ShareGroupHooks
   /** At most one feature may have this. */
   readonly remoteStorage?: RemoteStorage
-  /** Called after the core has applied a change. The next change waits for it, so it must not block. */
+  /** Called after the core has applied a change. The next change waits, so it must not block. An error is logged. */
   readonly metadataChanged?: (...change: Parameters<MetadataSubscriber>) => void
   /** Called about once per second, after the free disk space has been measured. */
   readonly spaceMeasured?: () => void

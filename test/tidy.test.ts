@@ -86,6 +86,7 @@ const IN_PRODUCTION: readonly (readonly [what: string, pattern: RegExp, exemptFi
     /^src\/lib\/records\/crc32c\.ts$/
   ],
   // Offsets and timestamps are numbers. Only file ids and the values and timestamps in users' records need 64 bits.
+  ['a queued task whose error is lost (use SerialQueue.start)', /\bvoid (?!this\.run)[\w#.]+\.run\(/],
   ['a bigint', /\b\d+n\b|\bBigInt\b|\bbigint\b/, /^src\/lib\/(schema\/|records\/timestamp\.ts$|os\/node-disk\.ts$)/],
   [
     'a connection without a recipient (use dialNode)',
@@ -273,6 +274,7 @@ describe('tidy self-test', () => {
     ['a stored checksum without seal or isSealed', 'writeInt32(bytes, crc32c(body), 0)'],
     ['timers that the build cannot protect from fakes (use the globals)', "import { setTimeout } from 'node:timers'"],
     ['a bigint', 'const x = 1n'],
+    ['a queued task whose error is lost (use SerialQueue.start)', 'void this.#queue.run(task)'],
     ['a connection without a recipient (use dialNode)', 'this.#deps.network.dial(address)']
   ]
   const patterns = [...EVERYWHERE, ...IN_PRODUCTION]

@@ -13,7 +13,10 @@ import type { WatchResponse } from '../../src/lib/rpc/messages.ts'
 /** Replaying this many records takes about 20 ms. A smaller change is published without yielding. */
 const SLICE_RECORDS = 10_000
 
-/** Applies a metadata change. The next subscriber and the next change wait until the promise resolves. */
+/**
+ * Applies a metadata change. The next subscriber and the next change wait until the promise resolves. An error terminates
+ * the broker, because no change is published twice. A subscriber that can do without one needs an error boundary.
+ */
 export type MetadataSubscriber = (delta: MetadataChanges, previous: MetadataImage, next: MetadataImage) => Promise<void>
 
 export class MetadataLoader {
@@ -98,7 +101,7 @@ export class MetadataLoader {
       this.#incomplete = batch
     } else {
       this.#receivedOffset = toOffset
-      void this.#queue.run(() => this.#publish({ ...part, records: batch.records }))
+      this.#queue.start(() => this.#publish({ ...part, records: batch.records }))
     }
     return true
   }

@@ -1,6 +1,7 @@
 // Connects the features to the components of the core that call them. The listeners take their handlers themselves.
 
 import { assert } from '../../src/lib/base/assert.ts'
+import { ErrorBoundary } from '../../src/lib/error-boundary.ts'
 import type { BrokerCore, Feature } from '../core.ts'
 import type { MetadataLoader } from '../cluster/metadata-loader.ts'
 import type { Closeable } from './components.ts'
@@ -9,13 +10,18 @@ import type { Coordinators } from './coordinators.ts'
 /** Must be called before the first metadata is applied. */
 export function attachFeatures(
   features: readonly Feature[],
-  { groups, logs, replicas }: BrokerCore,
+  core: BrokerCore,
   metadata: MetadataLoader,
   coordinators: Coordinators
 ): void {
+  const { groups, logs, replicas } = core
+  const boundary = new ErrorBoundary(core, { task: 'apply metadata to a feature' })
   for (const { holds, internalTopics = [], metadataChanged } of features) {
     if (holds !== undefined) logs.addHoldSource(holds)
-    if (metadataChanged !== undefined) metadata.subscribe((...change) => Promise.resolve(metadataChanged(...change)))
+    if (metadataChanged !== undefined) {
+      const apply = boundary.guard(metadataChanged)
+      metadata.subscribe((...change) => Promise.resolve(apply(...change)))
+    }
     for (const topic of internalTopics) coordinators.addInternalTopic(topic)
   }
   logs.onSpaceMeasured = () => {

@@ -571,7 +571,7 @@ export class ReplicaFollower {
     followed.hasLeaderProducers = false
     this.#unsubscribe(followed, true)
     followed.paused = true
-    void partition.transitions.run(() =>
+    partition.transitions.start(() =>
       this.#truncations.run(async () => {
         if (!this.#isCurrent(followed)) return
         try {

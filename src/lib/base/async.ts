@@ -27,11 +27,19 @@ export function deferred<T>(): Deferred<T> {
 export class SerialQueue {
   #last = DONE
 
-  /** Queues `task` and returns its result. A failed task does not prevent later tasks from running. */
+  /**
+   * Queues `task` and returns its result. A failed task does not prevent later tasks from running. The queue handles the
+   * rejection too, so a caller that ignores the result must use `start`, or the error is lost.
+   */
   run<T>(task: () => Promise<T>): Promise<T> {
     const result = this.#last.then(task, task)
     this.#last = result.then(noop, noop)
     return result
+  }
+
+  /** Queues a task that nobody waits for. Its failure is an unhandled rejection. */
+  start(task: () => Promise<void>): void {
+    void this.run(task).then(noop)
   }
 
   /** Resolves when everything queued before the call has settled. */

@@ -2,6 +2,7 @@
 
 import { expect } from 'chai'
 
+import { SerialQueue } from '../../../src/lib/base/async.ts'
 import { seededRandom } from '../../../src/lib/base/seeded-random.ts'
 import { stream, type Network, type NetworkError } from '../../../src/lib/ports.ts'
 import { methods } from '../../../src/lib/rpc/protos.ts'
@@ -113,6 +114,14 @@ describe('simulated world', () => {
       })
     ).to.equal('unhandledRejection')
     expect(Date.now()).to.be.above(0)
+  })
+
+  it('reports the error of a queued task that nobody waits for', async () => {
+    const violation = await violationOf((world) => {
+      new SerialQueue().start(() => Promise.reject(new Error('unhandled on purpose')))
+      return world.sleep(5)
+    })
+    expect(violation).to.equal('unhandledRejection')
   })
 
   it('reports a deadlock, and a livelock in which virtual time does not advance', async () => {
