@@ -1,5 +1,6 @@
 // A run is a range of unfinished records that are in the same state. All times are on the monotonic clock.
 
+import { assert } from '../../../src/lib/base/assert.ts'
 import type { JobState } from '../../../src/lib/base/job-state.ts'
 import type { UnfinishedRange } from '../../group/share/delivery-state.ts'
 import type { StoredLock } from '../../group/share/stored-locks.ts'
@@ -111,6 +112,7 @@ export function isAvailable({ isDead, isUnscanned, lock, notBeforeMs }: Run<unkn
 }
 
 export function fail(run: Run<unknown>, deliveryCountLimit: number, reason: string): void {
+  assert(run.lock === undefined, 'an attempt must not count as failed before its lock ends')
   run.failures++
   run.isDead = run.failures >= deliveryCountLimit
   // If a gap stayed dead until retention deletes it, it would get a dead letter like a deleted record.
@@ -126,6 +128,7 @@ export function isKnownJob(reason: string): boolean {
 
 /** Makes records that are not locked dead, without counting an attempt. */
 export function kill(run: Run<unknown>, reason: string): void {
+  assert(run.lock === undefined, 'a job must not die while it is locked')
   run.isDead = true
   run.isUnscanned = false
   run.notBeforeMs = 0

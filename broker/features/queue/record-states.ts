@@ -190,7 +190,9 @@ export class RecordStates<Holder> {
 
   /** Locks records that the finder has just returned, and returns their delivery count. Call `commit` afterward. */
   acquire(range: OffsetRange, lock: Lock<Holder>, isGap = false): number {
+    assert(range.first <= this.#endOffset, 'an acquisition must not pass over undelivered jobs')
     const run = this.#take(range)
+    assert(isAvailable(run), 'a job that is locked, waiting or dead must not be acquired')
     if (run.failures === 0) this.#started += sizeOf(run)
     run.lock = lock
     run.isGap = isGap
@@ -202,6 +204,7 @@ export class RecordStates<Holder> {
    * the first offset that has never been delivered. Call `commit` afterward.
    */
   skip(range: OffsetRange): void {
+    assert(range.first <= this.#endOffset, 'skipping a gap must not finish undelivered jobs')
     for (const run of this.within(range)) if (isAvailable(run)) this.#finishGap(run)
     this.advanceTo(range.last + 1)
   }
@@ -248,7 +251,7 @@ export class RecordStates<Holder> {
 
   /** Replaces the lock of a locked record. */
   relock(offset: number, lock: Lock<Holder>): void {
-    const run = this.#take({ first: offset, last: offset })
+    const run = this.#takeLocked(offset)
     run.lock = lock
     // A new stream may deliver other jobs beside this one, so the delivery is no longer isolated.
     run.wasAbandoned = false
@@ -256,7 +259,13 @@ export class RecordStates<Holder> {
 
   /** Makes a locked record finish when its lock ends. */
   cancelHeld(offset: number): void {
-    this.#take({ first: offset, last: offset }).isCanceled = true
+    this.#takeLocked(offset).isCanceled = true
+  }
+
+  #takeLocked(offset: number): Run<Holder> {
+    const run = this.#take({ first: offset, last: offset })
+    assert(isLocked(run), 'only a running job has a lock to replace or cancel')
+    return run
   }
 
   // ---- acknowledgement --------------------------------------------------------------------------------------
@@ -297,6 +306,7 @@ export class RecordStates<Holder> {
       for (const run of this.within(ack)) {
         // A deleted record passes the check even if another member holds it, or if its dead letter is pending.
         if (run.lock === undefined || run.lock.holder !== renewal.holder) continue
+        assert(!run.isDead, 'a dead job must not be acknowledged')
         const { lock } = run
         run.lock = type === 'renew' ? renewed(run.lock, renewal, nowMs) : undefined
         run.isFinished = type === 'accept'

@@ -3,6 +3,7 @@
 // The state in memory is never rolled back. A failed update is repeated until it succeeds or the coordinator reports that
 // another copy has been opened. One update is in progress at a time.
 
+import { assert } from '../../../src/lib/base/assert.ts'
 import { FEATURE_LEVELS } from '../../../src/lib/base/features.ts'
 import { backoffMs } from '../../../src/lib/base/retry.ts'
 import { splitBySize } from '../../../src/lib/base/split-by-size.ts'
@@ -166,6 +167,7 @@ export class StateWriter {
   /** Writes a snapshot of the state, or only confirms the ownership. Resolves with false if that has to be repeated. */
   async #write(isChanged: boolean, attempt: number): Promise<boolean> {
     const { pages, totals } = this.pages.takeChanges()
+    assert(isChanged || pages.length === 0, 'changed pages must be stored together with the state')
     const format = this.pages.isEnabled ? 1 : 0
     const state = isChanged ? encodeDeliveryState({ pages: totals, ...this.#deps.state() }, format) : NO_STATE
     if (pages.length === 0) return (await this.#send({ sequence: ++this.#sequence, state }, attempt)) !== undefined

@@ -2,6 +2,7 @@
 
 import type { PartitionBackup } from '../../../../src/lib/archive/backup/partition-index.ts'
 import type { RestorePoint } from '../../../../src/lib/archive/backup/point.ts'
+import { assert } from '../../../../src/lib/base/assert.ts'
 import { WeirError } from '../../../../src/lib/base/error-code.ts'
 import { groupByKey } from '../../../../src/lib/base/maps.ts'
 import { NODE } from '../../../../src/lib/base/principal.ts'
@@ -72,6 +73,10 @@ export async function planPartialPoint(
   })
   const names = findStale(facts, isHeld)
   const repeated = partitions.filter((_, at) => names.has(facts[at]!.name))
+  assert(
+    facts.every(({ hasFailed, name }) => !hasFailed || names.has(name)),
+    'a partition that has not reached the cut must repeat its previous entry'
+  )
   // The previous point may have the other half of any transaction in a topic that was excluded or deleted.
   if (repeated.some(wasLeftOut)) return undefined
   if (repeated.some(({ key, topic }) => topic.name === SCHEMAS_TOPIC && !changes.get(key)?.isUnchanged))

@@ -24,6 +24,7 @@ import { putWithDuplicate } from '../../../../src/lib/archive/duplicates.ts'
 import { encodeObject } from '../../../../src/lib/archive/envelope.ts'
 import { putObject, type ObjectRef } from '../../../../src/lib/archive/object-ref.ts'
 import type { Damage } from '../../../../src/lib/archive/walk.ts'
+import { assert } from '../../../../src/lib/base/assert.ts'
 import { supports } from '../../../../src/lib/base/features.ts'
 import { currentBackup, type RoundRef } from '../../../../src/lib/metadata/backup.ts'
 import type { MetadataImage } from '../../../../src/lib/metadata/image.ts'
@@ -146,6 +147,7 @@ export class Rounds {
         mayBePartial && !isComplete && uploads.length > 0 && !problems.some(({ code }) => code === CATCHING_UP)
       const partial = isPartial ? await this.#planPartial(archive, { bounded, failed, image, isHeld }) : undefined
       const isPoint = isComplete || partial !== undefined
+      assert(!isComplete || isHeld, 'a complete point must be cut while commits are held')
       if (isPoint || uploads.some(({ uploadedBytes }) => uploadedBytes > 0)) {
         await this.#save(archive, { absent, image, isPoint, partial, previousKey, target, uploads })
         if (previousKey === '') this.#restartSequence = next.sequence
@@ -193,6 +195,7 @@ export class Rounds {
     const { pause, random } = this.#deps
     const { absent, image, isPoint, partial, previousKey, target, uploads } = uploaded
     const last = this.#last?.key === previousKey ? this.#last : undefined
+    assert(!last || last.round.sequence + 1 === target.sequence, 'a round must continue the latest committed round')
     const ownIndex = async (
       suffix: IndexSuffix,
       old: OwnIndex | undefined,

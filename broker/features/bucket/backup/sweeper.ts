@@ -7,6 +7,7 @@ import { backupPrefix, sequenceOfBackupKey } from '../../../../src/lib/archive/b
 import { listPoints } from '../../../../src/lib/archive/backup/point.ts'
 import { originalKey, otherKey } from '../../../../src/lib/archive/duplicates.ts'
 import { walkRound, type Walk } from '../../../../src/lib/archive/walk.ts'
+import { assert } from '../../../../src/lib/base/assert.ts'
 import { supports } from '../../../../src/lib/base/features.ts'
 import { getOrCreate } from '../../../../src/lib/base/maps.ts'
 import { currentBackup, upkeepOf, type BackupState, type RoundRef } from '../../../../src/lib/metadata/backup.ts'
@@ -73,6 +74,7 @@ export class BackupSweeper {
     const firstYoung = retained.findIndex(({ sequence, timeMs }) => timeMs > horizonMs && sequence > nextFloorSequence)
     const found = retained.at(firstYoung < 0 ? -1 : Math.max(firstYoung - 1, 0)) ?? old
     const { key, sequence, timeMs } = found.sequence > old.sequence ? found : old
+    assert(sequence === old.sequence || sequence <= sequenceMax, 'the newest point and a point in use must not expire')
     const expired = listed.flatMap((point) => (point.sequence < sequence ? [point.key, otherKey(point.key)!] : []))
     const floor = { archiveId: archive.id, key, sequence, timeMs }
     // Announce the new floor first. If a concurrent topic restore needs an expired point, the controller rejects either

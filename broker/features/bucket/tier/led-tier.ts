@@ -183,6 +183,7 @@ export class LedTier {
       if (isRecovered) this.replacements.reset()
       const head = await (isRecovered ? recoverHead(this.#deps, this.partition) : this.#nextHead(archive, base))
       if (head === undefined || !this.isLeader) return
+      if (!isRecovered) assertSuccessor(base, head, this.partition.log.logStartOffset)
       const proposal = {
         topicId,
         partition,
@@ -308,4 +309,10 @@ export class LedTier {
     }
     return entries
   }
+}
+
+/** Does not apply to a recovered head, which is read from the bucket. */
+function assertSuccessor(base: TierHead, head: TierHead, logStartOffset: number): void {
+  assert(head.sequence === base.sequence + 1, 'a head must have the sequence after that of its base')
+  assert(head.startOffset <= Math.max(base.startOffset, logStartOffset), 'the log start must move before the head does')
 }

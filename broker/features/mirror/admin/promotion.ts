@@ -1,5 +1,6 @@
 // Promotes copies, unless a problem or a difference between the clusters prevents it.
 
+import { assert } from '../../../../src/lib/base/assert.ts'
 import { ErrorCode, valueOf, weirError } from '../../../../src/lib/base/error-code.ts'
 import { command } from '../../../../src/lib/base/shell-word.ts'
 import type { MetadataImage } from '../../../../src/lib/metadata/image.ts'
@@ -8,14 +9,14 @@ import { PROMOTION_SKIPS_MAX, schemaMirrorOf } from '../../../../src/lib/metadat
 import type { Caller } from '../../../../src/lib/ports.ts'
 import type { MirrorProblem, PromoteMirrorRequest, PromoteMirrorResponse } from '../../../../src/lib/rpc/messages.ts'
 import { resultOf } from '../../../cluster/admin-calls.ts'
-import { judge } from '../compare/comparison.ts'
+import { judge, NOT_COMPARED } from '../compare/comparison.ts'
 import { CONTROLLER_CALL } from '../manager/managed-mirror.ts'
 import type { MirrorManager } from '../manager/mirror-manager.ts'
 import { distinct, problem } from '../manager/problems.ts'
 import { schemaProblem } from '../schemas/schema-findings.ts'
 import { assessLoss } from './forced-losses.ts'
-import { isHalted, type MeasuredTopic } from './measurement.ts'
-import { checkReady } from './readiness.ts'
+import { isHalted, lagOf, type MeasuredTopic } from './measurement.ts'
+import { checkReady, type Readiness } from './readiness.ts'
 import { promotedTopics } from './status.ts'
 
 /** How long a forced promotion waits for the source. */
@@ -77,6 +78,11 @@ export async function promote(
   const response = { promoted: false, topics, blockers: force ? [] : problems, warnings }
   if (dryRun || response.blockers.length > 0) return response
   if (signal.aborted) throw weirError('REQUEST_TIMED_OUT', 'the request ended before the promotion', 'retry')
+  assert(
+    copies.every((copy) => names?.has(copy.name) ?? true),
+    'a promotion must include only the requested topics'
+  )
+  if (!force) assertChecked(checked)
   const topicIds = copies.map(({ id }) => id)
   const partitionEnds = checked.topics.flatMap((topic) => (topic.copy === undefined ? [] : { offsets: endsOf(topic) }))
   const ends = partitionEnds.map(({ offsets }) => sumOf(offsets))
@@ -95,6 +101,14 @@ export async function promote(
   }
   valueOf(result)
   return { ...response, promoted: true }
+}
+
+function assertChecked({ comparison, topics }: Readiness): void {
+  assert(comparison !== NOT_COMPARED, 'a promotion without force must compare the clusters')
+  assert(
+    topics.every((topic) => topic.copy !== undefined && lagOf(topic) >= 0),
+    'a promotion without force must measure every partition in both clusters'
+  )
 }
 
 /** The mirror continues after the promotion of some topics, but no longer copies schemas unless it was asked to. */

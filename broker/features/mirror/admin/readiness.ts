@@ -1,5 +1,6 @@
 // Checks that a promotion would lose nothing: the source is quiet, everything is copied, and the clusters agree.
 
+import { assert } from '../../../../src/lib/base/assert.ts'
 import { sleep } from '../../../../src/lib/base/async.ts'
 import { durationText } from '../../../../src/lib/base/quantities.ts'
 import type { MirrorProblem } from '../../../../src/lib/rpc/messages.ts'
@@ -67,6 +68,7 @@ export async function checkReady(inquiry: Inquiry): Promise<Readiness> {
       ? []
       : topics.flatMap((topic) => checkSettled(topic, earlier.get(topic.copy?.id), starts.value))
   const problems = [...last.problems, ...unsettledOf(last.topics.filter(mustBeQuiet)), ...checkGroups(inquiry, groups)]
+  if (problems.length === 0) for (const topic of last.topics.filter(mustBeQuiet)) assertComplete(topic)
   const busy = unsettledOf(last.topics.filter((topic) => !mustBeQuiet(topic))).map(providerWarning)
   return {
     ...last,
@@ -75,6 +77,11 @@ export async function checkReady(inquiry: Inquiry): Promise<Readiness> {
     // Until the source has settled, differences come and go.
     comparison: problems.length === 0 ? comparison : NOT_COMPARED
   }
+}
+
+function assertComplete(topic: MeasuredTopic): void {
+  assert(lagOf(topic) === 0, 'a topic that is ready for promotion must have all records of its source')
+  assert(!hasOpenTransaction(topic), 'a topic that is ready for promotion must have no open transaction')
 }
 
 /** A round for named topics skips the bookkeeping of a complete round, for which a promotion need not wait. */

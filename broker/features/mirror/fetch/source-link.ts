@@ -336,6 +336,7 @@ export class SourceLink implements FetchPosition {
     trimPadding(batches.bytes, end)
     const appended = this.copy.leader.copies!.append(batches.bytes)
     if (appended.ok) {
+      assert(this.#end === batches.nextOffset, 'mirrored batches must keep their offsets')
       this.copy.recordAppend(batches, end)
       return this.rejectDefect(batches)
     }

@@ -3,6 +3,7 @@
 // The state ends with the copied records. After a forced promotion, new jobs get the later offsets, and must not inherit
 // what the source knew about its own jobs there.
 
+import { assert } from '../../../../src/lib/base/assert.ts'
 import { noop } from '../../../../src/lib/base/async.ts'
 import { throwIf, valueOf, weirError } from '../../../../src/lib/base/error-code.ts'
 import { getOrCreate, groupByKey } from '../../../../src/lib/base/maps.ts'
@@ -64,12 +65,17 @@ export function copiedState(source: CopiedState, letters: readonly LetterPage[],
     [PageKind.dead, letterPart(dead, [countJobs(dead)])] as const,
     [PageKind.redriven, letterPart(redriven, redrivenCounts(countJobs(redriven), lowestCopies(redriven)))] as const
   ].filter(([, { pages }]) => pages.length > 0)
+  const unfinished = state.unfinished.flatMap((range) => cutRange(range, end))
+  assert(
+    unfinished.every(({ last }) => last < end),
+    'a mirrored queue must have no state beyond its records'
+  )
   return {
     state: {
       ...state,
       endOffset: Math.min(state.endOffset, end),
       deadLetters: countJobs(dead),
-      unfinished: state.unfinished.flatMap((range) => cutRange(range, end)),
+      unfinished,
       pages: parts.map(([kind, { pages, totals }]) => ({ ...totals, kind, checksum: checksumOf(pages) }))
     },
     pages: parts.flatMap(([, { pages }]) => pages)
