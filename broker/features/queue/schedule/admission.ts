@@ -49,6 +49,7 @@ export class Admission<Holder> {
   #deadRoom: number
   /** Timed jobs do not count. They can be ready all the time, and would keep the scan from reaching older jobs. */
   #hasParkedBacklog: boolean
+  readonly #hasLine: boolean
   /** The last run, if a record without a key or a due time can extend it. */
   #tail: Run<Holder> | undefined
 
@@ -58,6 +59,7 @@ export class Admission<Holder> {
     this.#now = now
     this.#hasParkedBacklog =
       parking.parked.hasBacklog(now) && parking.parked.nextBacklog(now, 1)[0]!.offset < parking.indexedEnd
+    this.#hasLine = parking.firstInLine(now) !== undefined
     this.#deadRoom = deadRoomOf(parking.states.runs, limits.unfinishedMax)
     for (const run of parking.states.runs) {
       if (!isAvailable(run) || run.failures > 0 || run.wasAbandoned || run.suspicion > 0) continue
@@ -77,7 +79,7 @@ export class Admission<Holder> {
       if (mayBypass && this.#extendsTail(record)) return 'states'
       const isWanted = !this.#hasParkedBacklog && this.#availableRuns < Math.max(this.#limits.demand, SPARE_RUNS)
       if (mayBypass && isWanted && !this.#parking.isKeyBusy(record.keyHash)) return 'states'
-      const hasWork = this.#hasParkedBacklog || this.#available >= Math.max(this.#limits.demand, 1)
+      const hasWork = this.#hasLine || this.#hasParkedBacklog || this.#available >= Math.max(this.#limits.demand, 1)
       if (hasWork && this.#limits.fullness() >= BACKLOG_FULLNESS_MAX) return 'later'
     }
     return this.#limits.fullness() < 1 ? 'page' : 'full'

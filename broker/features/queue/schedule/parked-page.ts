@@ -39,8 +39,11 @@ export interface Instant {
   readonly monotonicMs: number
 }
 
-/** A record's place among the records of its key. It is derived, and not stored. */
-export const Turn = { unknown: 0, next: 1, blocked: 2 } as const
+/**
+ * A record's place among the records of its key. It is derived, and not stored. A record in line is the next of its key
+ * too, but `KeyTurns` decides when it is delivered.
+ */
+export const Turn = { unknown: 0, next: 1, blocked: 2, inLine: 3 } as const
 export type Turn = (typeof Turn)[keyof typeof Turn]
 
 export type ParkedState = 'blocked' | 'ready' | 'retrying' | 'scheduled'

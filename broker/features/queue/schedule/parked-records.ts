@@ -27,7 +27,7 @@ const NEVER: Instant = { wallMs: Infinity, monotonicMs: Infinity }
 
 interface Slot {
   readonly page: ParkedPage
-  /** Covers the records that are neither blocked nor set aside. Undefined after a change. */
+  /** Covers the records that are not blocked, in line or set aside. Undefined after a change. */
   earliest: Earliest<number> | undefined
 }
 
@@ -207,13 +207,20 @@ export class ParkedRecords {
   }
 
   #isCandidate(page: ParkedPage, index: number, isBacklog: boolean): boolean {
-    if (page.turnAt(index) === Turn.blocked || page.isBacklogAt(index) !== isBacklog) return false
+    const turn = page.turnAt(index)
+    if (turn === Turn.blocked || turn === Turn.inLine || page.isBacklogAt(index) !== isBacklog) return false
     return !this.#setAside.has(page.offsetAt(index))
   }
 
   has(offset: number): boolean {
+    return this.turnOf(offset) !== undefined
+  }
+
+  /** Returns undefined unless the offset is parked. */
+  turnOf(offset: number): Turn | undefined {
     const page = this.#slots[this.#positionOf(offset)]?.page
-    return page?.offsetAt(page.indexOf(offset)) === offset
+    const index = page?.indexOf(offset) ?? 0
+    return page?.offsetAt(index) === offset ? page.turnAt(index) : undefined
   }
 
   find(offset: number, now: Instant): { readonly record: ParkedRecord; readonly state: ParkedState } | undefined {

@@ -7,6 +7,7 @@ import { hasSameState, isAvailable, newRun, sizeOf, type Run } from '../record-r
 import type { RecordStates } from '../record-states.ts'
 import { ActiveKeys, isKey } from './active-keys.ts'
 import { KeyIndex } from './key-index.ts'
+import { KeyTurns } from './key-turns.ts'
 import { NO_HISTORY, NO_KEY, timeOf, Turn, Wait, type Instant, type ParkedRecord } from './parked-page.ts'
 import type { ParkedRecords } from './parked-records.ts'
 
@@ -26,6 +27,7 @@ export class Parking<Holder> {
   /** Undefined without ordering. */
   #keys: KeyIndex | undefined
   #active = new ActiveKeys()
+  readonly #turns: KeyTurns
   /** The number of parked records that are missing from `#keys`, and a lower bound of their offsets. */
   #unindexed = 0
   #unindexedFrom = 0
@@ -35,6 +37,7 @@ export class Parking<Holder> {
   constructor(states: RecordStates<Holder>, parked: ParkedRecords) {
     this.states = states
     this.parked = parked
+    this.#turns = new KeyTurns(parked)
     states.parked = parked
     parked.truncateTo(states.endOffset)
   }
@@ -52,7 +55,17 @@ export class Parking<Holder> {
     return this.isOrdered && (this.#unindexed > 0 || this.#hasUnkeyedRuns)
   }
   get memoryBytes(): number {
-    return this.parked.memoryBytes + (this.#keys?.memoryBytes ?? 0)
+    return this.parked.memoryBytes + (this.#keys?.memoryBytes ?? 0) + this.#turns.memoryBytes
+  }
+
+  /** Returns the ready job whose key has waited longest for its next turn. */
+  firstInLine(now: Instant): ReturnType<KeyTurns['first']> {
+    return this.#turns.first(now, (offset) => offset < this.indexedEnd && !this.states.setAside.has(offset))
+  }
+
+  /** Returns how long it takes until a parked record is ready: 0 if one is, and Infinity if all are blocked. */
+  untilReadyMs(now: Instant): number {
+    return this.firstInLine(now) === undefined ? this.parked.untilReadyMs(now) : 0
   }
 
   /** Call `settle` afterward. A redriven record must not be scanned again, because it may be missing from the log. */
@@ -70,7 +83,7 @@ export class Parking<Holder> {
   }
 
   /** Must follow each change to the record states. Without room, records wait for their backoff in the record states. */
-  settle(hasRoom: () => boolean): void {
+  settle(hasRoom: () => boolean, now: Instant): void {
     const { states } = this
     if (states.nextDeadlineMs < Infinity && hasRoom()) {
       for (const run of states.runs) {
@@ -78,7 +91,7 @@ export class Parking<Holder> {
       }
       states.commit()
     }
-    if (this.#keys !== undefined) this.#enforceOrder(this.#keys)
+    if (this.#keys !== undefined) this.#enforceOrder(this.#keys, now)
   }
 
   /** Returns true if a record at the end offset would have to wait for an earlier one. */
@@ -106,7 +119,7 @@ export class Parking<Holder> {
     if (record.history !== NO_HISTORY) Object.assign(run, record.history)
     run.isScheduled = record.wait === Wait.header || record.wait === Wait.deferral
     // If it was this record's turn, the other records of its key are already blocked.
-    if (this.#forget(record) !== Turn.next && isKey(run.keyHash)) this.#updateFirst(run.keyHash)
+    if (!isFirstOfKey(this.#forget(record)) && isKey(run.keyHash)) this.#updateFirst(run.keyHash)
     return run
   }
 
@@ -119,7 +132,7 @@ export class Parking<Holder> {
   }
 
   remove(record: ParkedRecord): void {
-    if (this.#forget(record) === Turn.next && isKey(record.keyHash)) this.#updateFirst(record.keyHash)
+    if (isFirstOfKey(this.#forget(record)) && isKey(record.keyHash)) this.#updateFirst(record.keyHash)
   }
 
   makeDue(record: ParkedRecord, now: Instant): void {
@@ -200,10 +213,10 @@ export class Parking<Holder> {
   }
 
   /** Parks the available records whose turn it may not be, and passes each free key on to its next record. */
-  #enforceOrder(keys: KeyIndex): void {
+  #enforceOrder(keys: KeyIndex, now: Instant): void {
     const { parked, states } = this
     const sizeBefore = parked.size
-    this.#updateActive()
+    this.#updateActive(keys, now)
     this.#hasUnkeyedRuns = false
     for (const run of states.runs) {
       const { keyHash } = run
@@ -218,15 +231,20 @@ export class Parking<Holder> {
     }
     if (parked.size === sizeBefore) return
     states.commit()
-    this.#updateActive()
+    this.#updateActive(keys, now)
   }
 
   #isBlocked(keyHash: number, offset: number): boolean {
     return this.#active.countOf(keyHash) > 0 || this.deadKeys.firstOf(keyHash) < offset
   }
 
-  #updateActive(): void {
-    for (const keyHash of this.#active.update(this.states.runs)) this.#updateFirst(keyHash)
+  #updateActive(keys: KeyIndex, now: Instant): void {
+    for (const keyHash of this.#active.update(this.states.runs)) {
+      const first = keys.firstOf(keyHash)
+      if (first === Infinity) continue
+      if (this.#isBlocked(keyHash, first)) this.parked.setTurn(first, Turn.blocked)
+      else this.#turns.release(first, now)
+    }
   }
 
   /** Adds a record to the index, and returns its turn. */
@@ -243,4 +261,8 @@ export class Parking<Holder> {
     const first = this.#keys!.firstOf(keyHash)
     if (first < Infinity) this.parked.setTurn(first, this.#isBlocked(keyHash, first) ? Turn.blocked : Turn.next)
   }
+}
+
+function isFirstOfKey(turn: Turn): boolean {
+  return turn === Turn.next || turn === Turn.inLine
 }

@@ -1,8 +1,9 @@
 // Orders jobs by the time at which they became ready. It performs no I/O.
 //
-// A timed job becomes ready when its delay, deferral or backoff ends. Any other job is backlog, and became ready when it
-// arrived. An acquisition takes the lowest available offsets, which is the order of the backlog. A timed job therefore
-// stays parked until an acquisition has room for it and for all jobs that became ready before it.
+// A timed job becomes ready when its delay, deferral or backoff ends, or when its key is released (see key-turns.ts).
+// Any other job is backlog, and became ready when it arrived. An acquisition takes the lowest available offsets, which is
+// the order of the backlog. A timed job therefore stays parked until an acquisition has room for it and for all jobs
+// that became ready before it.
 
 import { isAvailable } from '../record-runs.ts'
 import { countFound, type Eligibility } from '../record-states.ts'
@@ -36,7 +37,10 @@ export class ReadyOrder<Holder> {
    * next. Otherwise jobs with lower offsets could overtake them forever.
    */
   #selectedEnd = 0
-  /** Inherited timed jobs and the inherited backlog take turns, so that frequent failovers starve neither. */
+  /**
+   * Inherited timed jobs and the inherited backlog take turns, so that frequent failovers starve neither. So do released
+   * keys and the backlog. Otherwise a key would get one job for each pass through the backlog.
+   */
   #isBacklogTurn = false
   /** Counting takes a pass over the pages, so it is not repeated for each round. */
   #ready = { count: 0, atMs: -Infinity }
@@ -51,10 +55,10 @@ export class ReadyOrder<Holder> {
    * on cannot be acquired, so no job waits for them.
    */
   promote(rules: Eligibility<Holder>, maxRecords: number, deliverableEnd: number, now: Instant): void {
-    const { parked, states } = this.#parking
+    const { states } = this.#parking
     const demand = Math.max(maxRecords, 1)
     this.#promoteBacklog(rules, demand, now)
-    if (states.nextDeadlineMs > now.monotonicMs && parked.overdueMs(now) < 0) return
+    if (states.nextDeadlineMs > now.monotonicMs && this.#overdueMs(now) < 0) return
     if (states.available(rules, Math.min(this.#selectedEnd, deliverableEnd), 1) > 0) return
     const end =
       this.#endUnparkedWaits(rules, deliverableEnd, now) ?? this.#promoteTimed(rules, demand, deliverableEnd, now)
@@ -84,9 +88,9 @@ export class ReadyOrder<Holder> {
 
   /** Handles the timed jobs that found no room in a page. Returns undefined unless they are next. */
   #endUnparkedWaits(rules: Eligibility<Holder>, deliverableEnd: number, now: Instant): number | undefined {
-    const { parked, states } = this.#parking
+    const { states } = this.#parking
     const overdueMs = now.monotonicMs - states.nextDeadlineMs
-    if (overdueMs < 0 || (overdueMs < parked.overdueMs(now) && states.started < rules.unfinishedMax)) return undefined
+    if (overdueMs < 0 || (overdueMs < this.#overdueMs(now) && states.started < rules.unfinishedMax)) return undefined
     const end = Math.min(this.#arrivals.endAt(states.nextDeadlineMs), deliverableEnd)
     if (states.available(rules, end, 1) === 0) states.endBackoffs(now.monotonicMs)
     return 0
@@ -99,11 +103,10 @@ export class ReadyOrder<Holder> {
     const find = states.finder(rules)
     let room = Math.min(demand, rules.unfinishedMax - states.started)
     let selectedEnd = 0
-    while (room > 0 && parking.parked.overdueMs(now) >= 0) {
-      for (const record of this.#nextTimed(room, now)) {
-        const { backlogEnd, isInherited } = this.#round!
-        const olderEnd = isInherited && !this.#isBacklogTurn ? 0 : Math.min(backlogEnd, deliverableEnd)
-        const end = Math.max(olderEnd, record.offset + 1, selectedEnd)
+    while (room > 0 && this.#overdueMs(now) >= 0) {
+      const { backlogEnd, records } = this.#next(room, now)
+      for (const record of records) {
+        const end = Math.max(Math.min(backlogEnd, deliverableEnd), record.offset + 1, selectedEnd)
         room = record.offset < parking.indexedEnd ? room - countFound(find, selectedEnd, end, room) : 0
         if (room-- <= 0) break
         parking.unpark(record)
@@ -114,8 +117,25 @@ export class ReadyOrder<Holder> {
     return selectedEnd
   }
 
-  /** A timed job must be ready. */
-  #nextTimed(limit: number, now: Instant): readonly ParkedRecord[] {
+  /** Returns how long the oldest timed job has been ready. It is negative if none is. */
+  #overdueMs(now: Instant): number {
+    const readyMs = this.#parking.firstInLine(now)?.readyMs ?? Infinity
+    return Math.max(now.monotonicMs - readyMs, this.#parking.parked.overdueMs(now))
+  }
+
+  /** Returns the next timed jobs, and the end of the backlog that goes before them. A timed job must be ready. */
+  #next(limit: number, now: Instant): { readonly records: readonly ParkedRecord[]; readonly backlogEnd: number } {
+    const inLine = this.#parking.firstInLine(now)
+    if (inLine !== undefined && now.monotonicMs - inLine.readyMs > this.#parking.parked.overdueMs(now)) {
+      return { records: [inLine.record], backlogEnd: this.#isBacklogTurn ? this.#arrivals.endAt(inLine.readyMs) : 0 }
+    }
+    const records = this.#nextDue(limit, now)
+    const { backlogEnd, isInherited } = this.#round!
+    return { records, backlogEnd: isInherited && !this.#isBacklogTurn ? 0 : backlogEnd }
+  }
+
+  /** A delay, deferral or backoff must have ended. */
+  #nextDue(limit: number, now: Instant): readonly ParkedRecord[] {
     const { parked } = this.#parking
     const dueBy = this.#round?.dueBy
     // After the wall clock was set back, the rest of the round may no longer be due.

@@ -206,7 +206,7 @@ export class Schedule<Holder> {
   /** True if `prepare` may find more records than those in the record states. */
   get hasMore(): boolean {
     const now = this.#now()
-    return this.#parked.untilReadyMs(now) === 0 || this.#parking.states.nextDeadlineMs <= now.monotonicMs
+    return this.#parking.untilReadyMs(now) === 0 || this.#parking.states.nextDeadlineMs <= now.monotonicMs
   }
 
   /** Call `settle` afterward. */
@@ -224,7 +224,7 @@ export class Schedule<Holder> {
     this.#ignoredDueTimes = !settings.isDelayEnabled
     this.#parking.setOrdered(this.#isOrdered(settings), this.#owner.hasRedriven())
     this.#passUnreadable()
-    this.#parking.settle(() => this.#fullness(settings) < 1)
+    this.#parking.settle(() => this.#fullness(settings) < 1, this.#now())
     this.wake()
   }
 
@@ -295,7 +295,7 @@ export class Schedule<Holder> {
     const atMs = this.#alarm?.atMs ?? Infinity
     if (atMs <= now.monotonicMs + WORK_DELAY_MS) return
     // Consumers have already been notified of a record that is ready.
-    let delayMs = this.#parked.untilReadyMs(now) || Infinity
+    let delayMs = this.#parking.untilReadyMs(now) || Infinity
     if (this.#parked.size > 0 || this.#isBackingOff) delayMs = Math.min(delayMs, CHECK_MS)
     if (this.#work === undefined && !this.#isBackingOff && this.#hasWork()) delayMs = WORK_DELAY_MS
     delayMs = Math.ceil(delayMs)
@@ -314,7 +314,7 @@ export class Schedule<Holder> {
     this.#owner.boundary.spawn(this.catchUp())
     this.wake(now)
     const isOutdated = this.#isOutdated(this.#owner.settings())
-    if (isOutdated || this.#parked.untilReadyMs(now) === 0) this.#owner.onChanged(false)
+    if (isOutdated || this.#parking.untilReadyMs(now) === 0) this.#owner.onChanged(false)
     const error = this.limitFault?.message
     if (error !== undefined) this.#owner.warn('too many waiting jobs, not reading new jobs of a queue', { error })
   }

@@ -14,6 +14,7 @@ export const FEATURE_FACTS: Facts = {
   'printed with their causes': 'failure-printer: PRINTED_PER_WINDOW, WINDOW_MS',
   'runs alone on its worker': constant('job-isolation', 'ALONE_TICKS_MAX') * constant('work-protocol', 'HEARTBEAT_MS'),
   'ten years': 'due-time: DELAY_MS_MAX',
+  'such turns': 'key-turns: TURNS_PER_SECOND_MAX',
   'copy of each dead job|Copies last|Copied dead jobs are kept': KEPT_DEAD_JOBS_MS,
   'may exceed `max.message.bytes` by': 'size-limits: DEAD_LETTER_ALLOWANCE_BYTES',
   'only copy stays unavailable': 'dead-jobs: COPY_WAIT_MS',

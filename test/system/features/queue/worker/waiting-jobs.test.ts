@@ -108,6 +108,17 @@ describe('a queue with waiting jobs', () => {
     await untilScheduled(queue, 0)
   })
 
+  it('starts the job of a third customer before the backlogs of two others, with order by key and two slots', async () => {
+    const queue = await createQueue({ settings: { 'share.ordering': 'key' } })
+    await using producer = fixture.weir.producer()
+    const keys = [...numbers(200).map(() => 'a'), ...numbers(200).map(() => 'b'), 'c']
+    await Promise.all(keys.map((key) => producer.send({ topic: queue.name, key, value: key })))
+    const started: string[] = []
+    queue.work((job) => void started.push(text(job.value)), { concurrency: 2 })
+    await queue.accepted(keys.length)
+    expect(started.indexOf('c')).to.be.within(2, 100)
+  })
+
   it('redrives jobs whose originals are gone in the order of their key, across retries', async () => {
     const queue = await createQueue({ settings: { 'share.ordering': 'key', 'share.retry.backoff.ms': '20' } })
     const { admin } = fixture.weir

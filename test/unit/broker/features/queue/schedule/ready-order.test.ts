@@ -2,7 +2,8 @@
 
 import { expect } from 'chai'
 
-import { HOUR_MS, repeat, VirtualQueue } from './virtual-queue.ts'
+import { seededRandom } from '../../../../../../src/lib/base/seeded-random.ts'
+import { HOUR_MS, repeat, VirtualQueue, type NewJob } from './virtual-queue.ts'
 
 /** Runs one job at a time, for 100 ms each. The jobs before offset `deferring` never finish. */
 async function work(queue: VirtualQueue, runs: number, deferring = 0, deferMs = 1_000): Promise<number[]> {
@@ -124,5 +125,118 @@ describe('the order of ready jobs', () => {
     await queue.add(repeat(3, {}))
     await queue.settle(await queue.take(1), 'release')
     expect(await work(queue, 3)).to.deep.equal([0, 1, 2])
+  })
+})
+
+describe('the keys of an ordered queue', () => {
+  /** Keeps `slots` jobs running, and finishes the oldest one in each step. Returns the keys in the order of their starts. */
+  async function runSlots(queue: VirtualQueue, jobs: readonly NewJob[], slots: number, steps: number): Promise<string> {
+    const started = await queue.take(slots)
+    for (let step = 0; step < steps; step++) {
+      await queue.time.advance(100)
+      await queue.settle(started.slice(step, step + 1), 'accept')
+      started.push(...(await queue.take(1)))
+    }
+    return started.map((offset) => jobs[offset]!.key ?? '-').join('')
+  }
+
+  for (const delayMs of [undefined, 50]) {
+    for (const slots of [1, 2]) {
+      it(`take turns, so a third does not wait for two backlogs (slots: ${slots}, delay: ${delayMs})`, async () => {
+        await using queue = await VirtualQueue.start({ ordering: 'key' })
+        const jobs = ['a', 'b', 'c'].flatMap((key) => repeat(200, { key, delayMs }))
+        await queue.add(jobs)
+        await queue.time.advance(100)
+        const started = await runSlots(queue, jobs, slots, 30)
+        expect(started.slice(0, 5)).to.include('c')
+        expect(started.slice(5, 29)).to.be.oneOf(
+          ['abc', 'acb', 'bac', 'bca', 'cab', 'cba'].map((turn) => turn.repeat(8))
+        )
+      })
+    }
+  }
+
+  it('give a new key one of the next turns', async () => {
+    await using queue = await VirtualQueue.start({ ordering: 'key' })
+    await queue.add([...repeat(200, { key: 'a' }), ...repeat(200, { key: 'b' })])
+    await work(queue, 10)
+    await queue.time.advance(100)
+    await queue.add([{ key: 'c' }])
+    await queue.time.advance(100)
+    expect(await work(queue, 4)).to.include(400)
+  })
+
+  it('share the slots with new keys and with jobs without a key', async () => {
+    await using queue = await VirtualQueue.start({ ordering: 'key' })
+    await queue.add(repeat(100, { key: 'a' }))
+    const started: number[] = []
+    for (let run = 0; run < 8; run++) {
+      await queue.add([{ key: `k${run}` }, {}])
+      started.push(...(await work(queue, 3)))
+    }
+    expect(started.filter((offset) => offset < 100).length).to.be.within(8, 14)
+  })
+
+  it('do not wait for the whole backlog between two of their jobs', async () => {
+    await using queue = await VirtualQueue.start({ ordering: 'key' })
+    await queue.add([...repeat(3, { key: 'a' }), ...keyed(500), ...repeat(500, {})])
+    expect(await work(queue, 6)).to.include.members([0, 1, 2, 3, 4])
+  })
+
+  it('go mostly by offset at 50,000 jobs per second, and still reach a new key in the next second', async () => {
+    await using queue = await VirtualQueue.start({ ordering: 'key' })
+    const random = seededRandom(1)
+    for (let batch = 0; batch < 80; batch++) {
+      await queue.add(Array.from({ length: 1_000 }, () => ({ key: `k${random.below(200)}` })))
+    }
+    await queue.acquire(0)
+    await queue.time.advance(2_000)
+    const { writtenBytes } = queue
+    const started: number[] = []
+    for (let ms = 0; ms < 1_200; ms++) {
+      if (ms === 200) await queue.add([{ key: 'new' }])
+      const taken = await queue.acquire(50)
+      started.push(...taken)
+      await queue.settle(taken, 'accept')
+      await queue.time.advance(1)
+    }
+    expect(started).to.include(80_000)
+    // With a turn for every job, it is several hundred.
+    expect((queue.writtenBytes - writtenBytes) / started.length).to.be.below(100)
+  })
+
+  it('take turns with a job that keeps deferring', async () => {
+    await using queue = await VirtualQueue.start({ ordering: 'key' })
+    await queue.add([{}, ...repeat(10, { key: 'a' })])
+    expect(await work(queue, 6, 1, 0)).to.deep.equal([0, 1, 0, 2, 0, 3])
+  })
+
+  it('take turns again after a failover', async () => {
+    await using queue = await VirtualQueue.start({ ordering: 'key' })
+    await queue.add(['a', 'b', 'c'].flatMap((key) => repeat(200, { key })))
+    await work(queue, 3)
+    await queue.failOver()
+    await queue.time.advance(100)
+    const keys = (await work(queue, 6)).map((offset) => Math.floor(offset / 200))
+    expect(keys).to.include.members([0, 1, 2])
+  })
+
+  it('pass on the turn of a job that is canceled', async () => {
+    await using queue = await VirtualQueue.start({ ordering: 'key' })
+    await queue.add(repeat(3, { key: 'a' }))
+    await work(queue, 1)
+    const { schedule } = await queue.view()
+    schedule.jobs.cancel(1)
+    expect(await work(queue, 2)).to.deep.equal([2])
+  })
+
+  it('do not run a job early whose turn came before the clock was set back', async () => {
+    await using queue = await VirtualQueue.start({ ordering: 'key' })
+    await queue.add([{ key: 'a' }, { key: 'a', delayMs: 50 }])
+    await work(queue, 1)
+    queue.clockStepMs = -HOUR_MS
+    expect(await work(queue, 2)).to.deep.equal([])
+    await queue.time.advance(HOUR_MS)
+    expect(await work(queue, 1)).to.deep.equal([1])
   })
 })
