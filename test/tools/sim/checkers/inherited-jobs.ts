@@ -57,6 +57,8 @@ export function inheritMirroredJobs(
     // The source's queue passes over a record that it has lost or never held, although the copy may still have it.
     job.mayBeCanceled =
       Math.min(old.firstFinishMs, old.firstLetterMs) < promotedMs || !source.jobs.isRequired(source.log, record)
+    // The copied state has no due time for a job that an operator has retried or redriven.
+    job.lastRetriedMs = Math.max(job.lastRetriedMs, Math.min(old.lastHastenedMs, promotedMs))
     isBeforeStart &&= old.acceptedMs < promotedMs
     const isKnown = isCurrent && hasStates && old.acceptedMs < promotedMs && old.lastRequeuedMs < 0
     if (isBeforeStart || isKnown) job.acceptedMs = old.acceptedMs
