@@ -1,6 +1,7 @@
 // Prints the summary of `weir produce`. After a failure, also reports the lines that failed and how to resume.
 
 import { WeirError } from '../../lib/base/error-code.ts'
+import { countText } from '../../lib/base/quantities.ts'
 import { UsageError } from '../parse.ts'
 import type { CommandRun, ExitCode } from '../command-run.ts'
 import { bytesText } from '../output/progress-bar.ts'
@@ -21,7 +22,7 @@ export function summaryText(topic: string, summary: ProduceSummary): string {
     records
   ])
   return (
-    `${summary.records} records (${bytesText(summary.bytes)}) to ${topic} in ${summary.ms} ms\n` +
+    `${countText(summary.records, 'record')} (${bytesText(summary.bytes)}) to ${topic} in ${summary.ms} ms\n` +
     (rows.length === 0 ? '' : table(['partition', 'first offset', 'last offset', 'records'], rows))
   )
 }

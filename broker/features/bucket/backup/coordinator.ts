@@ -75,8 +75,10 @@ export class BackupCoordinator {
   /** Sentences for the health report. They name no topics. */
   get healthProblems(): string[] {
     const problem = this.problems.find(isFailure)
-    if (problem === undefined || this.#deps.clock.monotonicMs() - this.#failingSinceMs < TOLERATED_MS)
-      return [...this.findings.healthProblems]
+    // A failure may pass by itself, but a missing setting does not.
+    const isLasting =
+      this.#deps.archives.url === '' || this.#deps.clock.monotonicMs() - this.#failingSinceMs >= TOLERATED_MS
+    if (problem === undefined || !isLasting) return [...this.findings.healthProblems]
     const reason =
       problem.topic === '' ? problem.message : 'a partition is unavailable; see `weir cluster backup status`'
     return [`the backup is failing: ${reason}`, ...this.findings.healthProblems]

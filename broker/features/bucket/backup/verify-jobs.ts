@@ -8,7 +8,7 @@ import { ObjectChecks, type RepairableDamage } from '../../../../src/lib/archive
 import { noop, withTimeout } from '../../../../src/lib/base/async.ts'
 import { bucketUrlFault } from '../../../../src/lib/base/bucket-url.ts'
 import { throwIf, weirError } from '../../../../src/lib/base/error-code.ts'
-import { timeText } from '../../../../src/lib/base/time-text.ts'
+import { exactTimeText } from '../../../../src/lib/base/time-text.ts'
 import { currentBackup, type RoundRef } from '../../../../src/lib/metadata/backup.ts'
 import type { MetadataImage } from '../../../../src/lib/metadata/image.ts'
 import { checkItemCount } from '../../../../src/lib/metadata/item-limit.ts'
@@ -176,7 +176,10 @@ export class VerifyJobs {
       key
     )
     if (unknownTopic !== undefined)
-      throw weirError('RESOURCE_NOT_FOUND', `the restore point of ${timeText(timeMs)} has no topic ${unknownTopic}`)
+      throw weirError(
+        'RESOURCE_NOT_FOUND',
+        `the restore point of ${exactTimeText(timeMs)} has no topic ${unknownTopic}`
+      )
     const damage: BackupDamage[] = []
     const progress = { ...NO_PROGRESS, archiveId: archiveIdOf(key), point: { sequence, timeMs }, damage, warnings }
     job.progress = progress

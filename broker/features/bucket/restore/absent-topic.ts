@@ -4,7 +4,7 @@ import type { ListedPoint } from '../../../../src/lib/archive/backup/keys.ts'
 import { listPoints, pointAt } from '../../../../src/lib/archive/backup/point.ts'
 import { archiveIdOf } from '../../../../src/lib/archive/keys.ts'
 import { weirError } from '../../../../src/lib/base/error-code.ts'
-import { exactTimeText, timeText } from '../../../../src/lib/base/time-text.ts'
+import { exactTimeText } from '../../../../src/lib/base/time-text.ts'
 import { deletedTopicsNamed } from '../../../../src/lib/metadata/deleted-topics.ts'
 import { topicByName, type MetadataImage } from '../../../../src/lib/metadata/image.ts'
 import { isExcluded } from '../excluded-topics.ts'
@@ -36,7 +36,7 @@ export async function absentTopicError(
     : `choose a time with --at; \`weir history --topic ${name}\` shows when it existed`
   return weirError(
     'RESOURCE_NOT_FOUND',
-    `the restore point of ${timeText(listed.timeMs)} has no topic ${name}`,
+    `the restore point of ${exactTimeText(listed.timeMs)} has no topic ${name}`,
     [...undeleteAdvice(image, name), advice].join('; otherwise, ')
   )
 }

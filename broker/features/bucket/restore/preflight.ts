@@ -4,7 +4,7 @@ import { backupPrefix, sequenceOfBackupKey, type ListedPoint } from '../../../..
 import { listPoints, pointAt, readRound } from '../../../../src/lib/archive/backup/point.ts'
 import { archiveIdOf } from '../../../../src/lib/archive/keys.ts'
 import { weirError } from '../../../../src/lib/base/error-code.ts'
-import { exactTimeText, timeText } from '../../../../src/lib/base/time-text.ts'
+import { exactTimeText } from '../../../../src/lib/base/time-text.ts'
 import { tierHeadOf } from '../../../../src/lib/metadata/remote.ts'
 import { ObjectStoreError } from '../../../../src/lib/ports.ts'
 import type { BackupDamage, BackupProblem } from '../../../../src/lib/rpc/messages.ts'
@@ -52,7 +52,7 @@ export async function checkPoint(preflight: Preflight, listed: ListedPoint): Pro
   const reason = isUnreadable ? found.message : damageText(found.damage)
   throw weirError(
     'INVALID_REQUEST',
-    `the restore point of ${timeText(listed.timeMs)} is damaged: ${reason}`,
+    `the restore point of ${exactTimeText(listed.timeMs)} is damaged: ${reason}`,
     remedies.join(', or ')
   )
 }
@@ -109,7 +109,7 @@ export async function checkLaterRounds(
   // A running cluster may have published it meanwhile.
   if ((await listPoints(bucket, archiveId)).some(({ sequence }) => sequence === listed.sequence + 1)) return []
   const message =
-    `the backup continues after the point of ${timeText(listed.timeMs)} with ${key}, which has no marker and is not ` +
+    `the backup continues after the point of ${exactTimeText(listed.timeMs)} with ${key}, which has no marker and is not ` +
     `restored; either that upload never finished, or an object in ${archiveId}/points/ is missing and should be put back`
   return [{ code: 'unpublished', topic: '', message }]
 }

@@ -5,7 +5,7 @@ import type { RestorePoint } from '../../../../src/lib/archive/backup/point.ts'
 import { weirError } from '../../../../src/lib/base/error-code.ts'
 import { supports } from '../../../../src/lib/base/features.ts'
 import { bytesText } from '../../../../src/lib/base/quantities.ts'
-import { timeText } from '../../../../src/lib/base/time-text.ts'
+import { exactTimeText } from '../../../../src/lib/base/time-text.ts'
 import type { MetadataImage } from '../../../../src/lib/metadata/image.ts'
 import { isMirrored } from '../../../../src/lib/metadata/mirror.ts'
 import { currentArchive } from '../../../../src/lib/metadata/remote.ts'
@@ -33,7 +33,7 @@ export function requireTopics({ image, timeMs }: RestorePoint, names: readonly s
   if (unknown === undefined) return
   throw weirError(
     'RESOURCE_NOT_FOUND',
-    `the restore point of ${timeText(timeMs)} has no topic ${unknown}`,
+    `the restore point of ${exactTimeText(timeMs)} has no topic ${unknown}`,
     'if the topic was deleted, choose an earlier point with --at'
   )
 }
