@@ -168,7 +168,8 @@ export class Timekeeper {
     for (const node of nodes) {
       const host = hostOf(node)
       const isShared = machinesByHost.has(host) && (haveAllReported || isLoopback(node.address))
-      if (!this.#reports.has(keyOf(node)) && !isShared) silent.add(host)
+      const hasReported = this.#reports.has(keyOf(node)) || this.#readingOf(node) !== undefined
+      if (!hasReported && !isShared) silent.add(host)
     }
     return silent.size - reporting.size
   }

@@ -29,6 +29,21 @@ describe('Timekeeper', () => {
     expect(clock.time).to.deep.equal({ agreed: true, timeMs: time.wallMs() })
   })
 
+  it('agrees at once if all nodes are on its own machine, whose host is not loopback', () => {
+    const time = new FakeTime()
+    const clock = new ClusterClock(time)
+    const brokers = new Map([[1, { id: 1, address: 'broker:9090' }]])
+    const timekeeper = new Timekeeper({
+      nodeId: 1,
+      clock,
+      logger: new FakeLogger(),
+      controller: { isActive: true, leadership: { leaderId: 1 }, image: { brokers } },
+      controllers: () => [{ id: 1, address: 'controller:9090' }]
+    })
+    timekeeper.receiveFromBroker(1, clock.reading)
+    expect(clock.agreedMs()).to.equal(time.wallMs())
+  })
+
   it('waits for the nodes that share an advertised host, which may be a gateway to several machines', async () => {
     const time = new FakeTime()
     const clock = new ClusterClock(time)
