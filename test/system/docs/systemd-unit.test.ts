@@ -29,11 +29,15 @@ describe('the systemd unit in the manual', () => {
     const prefix = /npm install --prefix (\S+)/.exec(PAGE)![1]!
     const { bin } = JSON.parse(read('package.json')) as { bin: Record<string, string> }
     const script = repoPath(bin[command!.replace(`${prefix}/node_modules/.bin/`, '')]!)
-    const child = spawn('sh', [script, ...args.map((arg) => (arg === `/etc/weir/${kind}.yaml` ? file : arg))], {
-      stdio: ['ignore', 'ignore', 'pipe'],
-      timeout: PROCESS_TIMEOUT_MS,
-      killSignal: 'SIGKILL'
-    })
+    const child = spawn(
+      process.execPath,
+      [script, ...args.map((arg) => (arg === `/etc/weir/${kind}.yaml` ? file : arg))],
+      {
+        stdio: ['ignore', 'ignore', 'pipe'],
+        timeout: PROCESS_TIMEOUT_MS,
+        killSignal: 'SIGKILL'
+      }
+    )
     let log = ''
     child.stderr.setEncoding('utf8').on('data', (text: string) => {
       log += text

@@ -216,7 +216,7 @@ describe('schemas in the SDK @slow', () => {
       const call = peer.call.bind(peer)
       peer.call = async (method, ...rest) => {
         const response = await call(method, ...rest)
-        if (Object.is(method, methods.schemas.deleteSchemaVersion) && ++deletions === 1)
+        if (method.path === methods.schemas.deleteSchemaVersion.path && ++deletions === 1)
           throw new NetworkError('UNAVAILABLE', 'lost')
         return response
       }
