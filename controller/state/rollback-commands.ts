@@ -18,7 +18,9 @@ import { restoreTopic, type RestoreTopic } from './topic-restore-commands.ts'
 
 const COPY_HINT = 'restore a copy with `weir topic restore --as` instead'
 
-export interface RollbackTopic extends Omit<RestoreTopic, 'kind'>, Omit<TopicRollback, 'isPending' | 'startedAtMs'> {
+export interface RollbackTopic
+  extends Omit<RestoreTopic, 'kind' | 'preferredReplicas'>,
+    Omit<TopicRollback, 'isPending' | 'startedAtMs'> {
   readonly kind: 'rollbackTopic'
   readonly grace: GracePeriod
 }
@@ -42,7 +44,9 @@ export function rollbackTopic(image: MetadataImage, command: RollbackTopic): Com
   if (deletion.some(({ kind }) => kind === 'removeTopic')) return errFrom(irreversible(command))
   const delta = new MetadataDelta(image)
   for (const record of deletion) delta.replay(record)
-  const restored = restoreTopic(delta.apply(image.offset), restore)
+  // If the leaders stay, running Kafka consumers get no leadership error.
+  const preferredReplicas = replaced?.partitions.map(({ replicas }) => replicas)
+  const restored = restoreTopic(delta.apply(image.offset), { ...restore, preferredReplicas })
   if (!restored.ok || validateOnly) return restored
   const startedAtMs = Math.floor(grace.nowMs)
   return accept(undefined, [

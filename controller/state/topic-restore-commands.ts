@@ -14,6 +14,7 @@ import { createAcls } from './acl-commands.ts'
 import { checkBrokerEpoch } from './broker-epoch.ts'
 import { accept, type CommandResult } from './command-result.ts'
 import { lossRecords, PARTITION_LOSSES_MAX } from './data-loss-commands.ts'
+import { activeIn } from './election.ts'
 import { renewLeaderEpoch } from './leaders/elector.ts'
 import { checkImport, type ImportRestored, type RestoreCommand } from './restore-commands.ts'
 import { createTopics } from './topic-commands.ts'
@@ -26,6 +27,8 @@ export interface RestoreTopic extends RestoreCommand, Pick<ImportRestored, 'plac
   readonly topic: ImportRestored['topics'][number]
   readonly source: Omit<TopicSource, 'isDone'>
   readonly validateOnly: boolean
+  /** The replicas of each partition. They are used if all of those brokers can take them. */
+  readonly preferredReplicas?: readonly (readonly number[])[] | undefined
 }
 
 export function restoreTopic(image: MetadataImage, command: RestoreTopic): CommandResult<undefined> {
@@ -39,7 +42,11 @@ export function restoreTopic(image: MetadataImage, command: RestoreTopic): Comma
     return accept(undefined, isChanged ? [{ kind: 'topicSource', topicId, ...known, acceptsLoss: true }] : [])
   }
   const replicationFactor = Math.min(topic.replicationFactor, image.brokers.size)
-  const topics = [{ name, topicId, partitions: endOffsets.length, replicationFactor, configs: [], assignment: [] }]
+  const isActive = activeIn(image)
+  const hasRoom = (id: number) => isActive(id) && placement.limits?.full.includes(id) !== true
+  const preferred = endOffsets.map((_, partition) => command.preferredReplicas?.[partition] ?? [])
+  const assignment = preferred.every((ids) => ids.length === replicationFactor && ids.every(hasRoom)) ? preferred : []
+  const topics = [{ name, topicId, partitions: endOffsets.length, replicationFactor, configs: [], assignment }]
   const created = valueOf(createTopics(image, { kind: 'createTopics', ...placement, validateOnly: false, topics }))
   const acls = records.filter((record) => record.kind === 'acl')
   const error =

@@ -3,12 +3,11 @@
 
 import { yieldToEventLoop } from '../../../src/lib/base/async.ts'
 import { getOrCreate } from '../../../src/lib/base/maps.ts'
-import { ErrorCode, type Fault } from '../../../src/lib/base/error-code.ts'
+import type { Fault } from '../../../src/lib/base/error-code.ts'
 import type { Principal } from '../../../src/lib/base/principal.ts'
 import { SLICE_ELEMENTS } from '../../../src/lib/kafka/message-codec.ts'
 import { fetch as fetchApi } from '../../../src/lib/kafka/messages/record-messages.ts'
 import type { Received, Sent } from '../../../src/lib/kafka/schema.ts'
-import { topicByName } from '../../../src/lib/metadata/image.ts'
 import { MIRROR_CLIENT_ID_PREFIX } from '../../../src/lib/metadata/mirror.ts'
 import type { Random, Timers } from '../../../src/lib/ports.ts'
 import { abortedIn } from '../../replica/fetch/committed-batches.ts'
@@ -22,7 +21,7 @@ import {
   type IdlePartitions
 } from '../../replica/fetch/fetch.ts'
 import { authorizeAndFindLeader, authorizeAndFindReplica, type ReadScope } from '../../replica/lookup.ts'
-import { isolationOf, type FetchOutcome, type ReadPosition } from '../../replica/fetch/partition-read.ts'
+import { isolationOf, type FetchOutcome } from '../../replica/fetch/partition-read.ts'
 import type { Partition } from '../../replica/partition.ts'
 import { handler, type ApiHandler, type ConnectionContext } from './dispatch.ts'
 import { leaderEndpoints, newLeaderOf } from './endpoints.ts'
@@ -38,6 +37,7 @@ import {
   type SessionRequestPartition
 } from './fetch-sessions.ts'
 import { pacer } from './paced-handler.ts'
+import { withholdingTopic } from './withheld-partitions.ts'
 
 type FetchRequest = Received<typeof fetchApi.request>
 type FetchResponse = Sent<typeof fetchApi.response>
@@ -112,7 +112,7 @@ export function fetchHandler(deps: KafkaFetchDependencies): ApiHandler {
           releases: true,
           fileRangeBytesMin: client.fileRangeBytesMin,
           hidesEmptyBatches,
-          waitsOut: (from, error) => isRollingBackHere(deps, from, error),
+          waitsOut: (from, error) => withholdingTopic(deps, from, error) !== undefined,
           isolation,
           idle: session && idlePartitionsOf(session, read!, reads)
         },
@@ -155,16 +155,6 @@ export function fetchHandler(deps: KafkaFetchDependencies): ApiHandler {
       nodeEndpoints: leaderEndpoints(outcomes, deps.image(), client)
     }
   })
-}
-
-/**
- * True if this broker is the leader, and is still restoring the partition for a rollback. KafkaJS would rejoin its group
- * at every NOT_LEADER_OR_FOLLOWER, and repeat the uncommitted records of the partitions that are served already.
- */
-function isRollingBackHere(deps: KafkaFetchDependencies, { topic, topicId }: ReadPosition, error: Fault): boolean {
-  if (error.code !== ErrorCode.NOT_LEADER_OR_FOLLOWER || error.leader?.id !== deps.brokerId) return false
-  const { rollback, source } = (topicId ? deps.image().topics.get(topicId) : topicByName(deps.image(), topic)) ?? {}
-  return rollback !== undefined && source?.isDone === false
 }
 
 /** Adapts a session for `fetch`. The partitions that it takes are appended to `read.partitions` and `reads`. */

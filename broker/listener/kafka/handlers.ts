@@ -136,7 +136,7 @@ export function kafkaListener(deps: HandlerDependencies): KafkaListener {
             return config['fetch.max.wait.ms']
           }
         }),
-        listOffsetsHandler(data),
+        listOffsetsHandler({ ...data, brokerId: config['node.id'] }),
         initProducerIdHandler(producerIds, transactions),
         ...transactionHandlers({ ...data, groups, internalTopics, transactions }),
         ...transactionAdminHandlers({ ...data, transactions, compilePattern: deps.compilePattern }),

@@ -22,6 +22,7 @@ import { isolationOf } from '../../replica/fetch/partition-read.ts'
 import { readPacer, type ReadPacerDependencies } from '../../replica/fetch/read-pacer.ts'
 import type { ApiHandler } from './dispatch.ts'
 import { pacedHandler, type MapPaced } from './paced-handler.ts'
+import { withholdingTopic } from './withheld-partitions.ts'
 
 /** How long a request without a timeout may search the bucket, as in Kafka. */
 const REMOTE_TIMEOUT_MS = 30_000
@@ -36,7 +37,9 @@ const FIRST_VERSION_OF = new Map([
   [EARLIEST_PENDING_UPLOAD, 11]
 ])
 
-export function listOffsetsHandler(deps: LookupDependencies & ReadPacerDependencies): ApiHandler {
+type Dependencies = LookupDependencies & ReadPacerDependencies & { readonly brokerId: number }
+
+export function listOffsetsHandler(deps: Dependencies): ApiHandler {
   return pacedHandler(listOffsets, async ({ isolationLevel, timeoutMs, topics }, { client, version }, mapPaced) => {
     const paced = readPacer(deps)
     const deadlineMs = deps.clock.monotonicMs() + (timeoutMs > 0 ? timeoutMs : REMOTE_TIMEOUT_MS)
@@ -76,7 +79,7 @@ async function indexPartitions<T extends { readonly partitionIndex: number }>(
 
 /** Looks up the offset for a timestamp. The value is undefined if no offset matches. */
 async function find(
-  deps: LookupDependencies & ReadPacerDependencies,
+  deps: Dependencies,
   principal: Principal,
   version: number,
   { deadlineMs, isolationLevel, timestamp }: Readonly<Record<'deadlineMs' | 'isolationLevel' | 'timestamp', number>>,
@@ -86,7 +89,12 @@ async function find(
     return err('UNSUPPORTED_VERSION', `timestamp ${timestamp} is not supported in ListOffsets v${version}`)
   }
   const found = authorizeAndFindLeader(deps, principal, actionOf('Data/ListOffsets'), requested)
-  if (!found.ok) return found
+  if (!found.ok) {
+    const { endOffsets, startOffsets } = withholdingTopic(deps, requested, found.fault)?.restored ?? {}
+    const offsets = timestamp === EARLIEST ? startOffsets : timestamp === LATEST ? endOffsets : undefined
+    const offset = offsets?.[requested.partition]
+    return offset === undefined ? found : ok({ offset, timestamp: -1, leaderEpoch: -1 })
+  }
   if (timestamp <= EARLIEST_LOCAL) return lookUpTierOffset(found.value, timestamp, isolationOf(isolationLevel))
   let lookup = lookUpOffset(found.value, timestamp, isolationOf(isolationLevel))
   if (found.value.log.tier.endOffset >= 0) {

@@ -1,8 +1,10 @@
 // Reads as many whole batches from one partition as the limits of a fetch allow, from memory, disk or the bucket.
 
-import { fault, type Fault } from '../../../src/lib/base/error-code.ts'
+import { ErrorCode, fault, type Fault } from '../../../src/lib/base/error-code.ts'
 import type { FileRange } from '../../../src/lib/base/file-range.ts'
 import type { Principal } from '../../../src/lib/base/principal.ts'
+import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
+import { isRollbackPending } from '../../../src/lib/metadata/rollback.ts'
 import type { Ports } from '../../../src/lib/ports.ts'
 import type { AbortedTransaction } from '../../../src/lib/storage/aborted-index.ts'
 import type { LogRead } from '../../log/partition-log.ts'
@@ -12,6 +14,7 @@ import { hasOnlyEmptyBatches, mayHaveEmptyBatches } from './empty-batches.ts'
 import { readFault, unknownOutcomesFault, unreadableEndOf } from './read-fault.ts'
 import {
   authorizeAndFindReadable,
+  leadershipFault,
   type LookupDependencies,
   type ReadScope,
   type RequestedPartition
@@ -244,13 +247,32 @@ class BatchCollector {
   }
 }
 
+function isRestoringFollower({ topics }: MetadataImage, { index, leader, log, topicId }: Partition): boolean {
+  const topic = topics.get(topicId)
+  return (
+    leader === undefined && (isRollbackPending(topic) || log.logEndOffset < (topic?.restored?.endOffsets[index] ?? 0))
+  )
+}
+
+function unservedOutcome(from: ReadPosition, limits: ReadLimits, error: Fault): FetchOutcome {
+  return errorOutcome(from, limits.waitsOut?.(from, error) === true ? undefined : error)
+}
+
 function read(deps: ReadDependencies, from: ReadPosition, limits: ReadLimits): FetchOutcome | Promise<FetchOutcome> {
   const found = authorizeAndFindReadable(deps, limits.reader, from, limits.scope)
-  if (!found.ok) return errorOutcome(from, limits.waitsOut?.(from, found.fault) === true ? undefined : found.fault)
+  if (!found.ok) return unservedOutcome(from, limits, found.fault)
   const partition = found.value
   const { leaderEpoch, log } = partition
   const range = checkRange(partition, from.offset)
-  if (range !== undefined) return errorOutcome(from, range, partition)
+  if (range !== undefined) {
+    // The consumer would reset its position, although the leader has that offset.
+    if (!isRestoringFollower(deps.image(), partition)) return errorOutcome(from, range, partition)
+    return unservedOutcome(
+      from,
+      limits,
+      leadershipFault(deps.image(), partition.topicId, from, ErrorCode.NOT_LEADER_OR_FOLLOWER)
+    )
+  }
   const unknown = limits.isolation === 'committed' ? unknownOutcomesFault(partition) : undefined
   if (unknown !== undefined && from.offset >= log.lastStableOffset) return errorOutcome(from, unknown)
   const batches = new BatchCollector(log, from.offset, limits)

@@ -2,9 +2,10 @@
 
 import { expect } from 'chai'
 
+import { EARLIEST, LATEST } from '../../../../../broker/replica/fetch/list-offsets.ts'
 import { noop } from '../../../../../src/lib/base/async.ts'
 import { consumerGroupHeartbeat } from '../../../../../src/lib/kafka/messages/group-messages.ts'
-import { fetch } from '../../../../../src/lib/kafka/messages/record-messages.ts'
+import { fetch, listOffsets } from '../../../../../src/lib/kafka/messages/record-messages.ts'
 import { topicByName } from '../../../../../src/lib/metadata/image.ts'
 import { partitionOfId } from '../../../../../src/lib/metadata/partition-of-id.ts'
 import { OFFSETS_TOPIC } from '../../../../../src/lib/metadata/topic-name.ts'
@@ -149,8 +150,11 @@ describe('a rollback with faults @slow', function () {
       const subscription = { subscribedTopicNames: ['t'], rebalanceTimeoutMs: 60_000, topicPartitions: [] }
       const join = { groupId: 'silent', memberId: 'm'.repeat(22), memberEpoch: 0, ...subscription }
       await member.send(consumerGroupHeartbeat, join, 5_000)
+      const placement = () => topicOf(cluster)!.partitions.map(({ replicas }) => replicas)
+      const before = placement()
       await weir.admin.rollbackTopic('t', { atMs })
       await world.sleep(1_000)
+      expect(placement()).to.deep.equal(before)
       const fetchFrom = async (node: SimNode) => {
         const partitions = [{ partition: 0, fetchOffset: 2, partitionMaxBytes: 1_000 }]
         const topics = [{ topic: 't', topicId: topicOf(cluster)!.id, partitions }]
@@ -163,7 +167,13 @@ describe('a rollback with faults @slow', function () {
       }
       const leader = cluster.leaderOf('t', 0)
       const waiting = { errorCode: 0, highWatermark: -1, hasRecords: false, hasWaited: true }
-      expect(await fetchFrom(leader)).to.deep.equal(waiting)
+      for (const node of cluster.brokers) expect(await fetchFrom(node)).to.deep.equal(waiting)
+      const offsetAt = async (timestamp: number) => {
+        const topics = [{ name: 't', partitions: [{ partitionIndex: 0, timestamp }] }]
+        const listed = await (await kafka(leader)).send(listOffsets, { replicaId: -1, topics }, 5_000)
+        return listed.topics[0]!.partitions[0]!.offset
+      }
+      expect([await offsetAt(EARLIEST), await offsetAt(LATEST)]).to.deep.equal([0, 5])
       await weir.admin.waitForRestore(TOPIC)
       expect(await fetchFrom(leader)).to.include({ errorCode: 0, highWatermark: 5, hasRecords: true })
     }))
