@@ -174,7 +174,7 @@ export class GroupCoordinator {
       callShardAsync(
         shard,
         ({ groups, staleMembers }) => {
-          const fenced = staleMembers.fence(request, client)
+          const fenced = staleMembers.beforeJoin(request)
           return fenced ? Promise.resolve(joinErrorResponse(fenced, '')) : groups.join(request, client)
         },
         (error) => joinErrorResponse(error, request.memberId)
@@ -186,7 +186,7 @@ export class GroupCoordinator {
     const shard = this.#authorizeAndFindShard(client.principal, actionOf('Groups/Join'), request.groupId)
     return callShardAsync(
       shard,
-      ({ groups, staleMembers }) => failWith(staleMembers.fence(request, client)) ?? groups.sync(request, client),
+      async ({ groups, staleMembers }) => staleMembers.afterSync(request, await groups.sync(request, client)),
       errFrom
     )
   }
@@ -195,7 +195,7 @@ export class GroupCoordinator {
     const shard = this.#authorizeAndFindShard(client.principal, actionOf('Groups/Join'), request.groupId)
     return callShard(
       shard,
-      ({ groups, staleMembers }) => staleMembers.fence(request, client) ?? groups.heartbeat(request, client),
+      ({ groups, staleMembers }) => groups.heartbeat(request, client) ?? staleMembers.afterHeartbeat(request),
       asFault
     )
   }
@@ -228,8 +228,11 @@ export class GroupCoordinator {
       this.#whenLoaded(client.principal, actionOf('Groups/Join'), groupId, (shard) =>
         callShardAsync(
           shard,
-          ({ groups, staleMembers }) =>
-            failWith(staleMembers.fence(request, client)) ?? groups.consumerHeartbeat(request, client),
+          ({ groups, staleMembers }) => {
+            // A gRPC member keeps its positions by topic id, so the rollback need not wait for its handlers.
+            if (client.protocol === 'grpc') staleMembers.unmark(request)
+            return groups.consumerHeartbeat(request, client)
+          },
           errFrom
         )
       )
@@ -697,10 +700,6 @@ export class GroupCoordinator {
   ): void {
     auditChange(this.#access, principal, operation, { name: groupId, request, fault: failure })
   }
-}
-
-function failWith(reason: Fault | undefined): Promise<Result<never>> | undefined {
-  return reason && Promise.resolve(errFrom(reason))
 }
 
 function partitionError({ partition, topic }: TopicPartition, error: Fault): PartitionCommitResult {

@@ -37,7 +37,6 @@ import type {
 import type { GroupCoordinatorSettings } from './group-settings.ts'
 import type { TopicPattern } from './consumer/regex-subscriptions.ts'
 import { CommitGuard } from './rollback/commit-guard.ts'
-import { checkNotRollingBack } from './rollback/pending-rollback.ts'
 import { StaleMembers } from './rollback/stale-members.ts'
 import { TopicGroups } from './rollback/topic-groups.ts'
 import { notConsumerGroup } from './share/share-checks.ts'
@@ -96,8 +95,8 @@ export class GroupShard implements Shard<GroupRecord> {
       limits
     })
     this.#displaced = new DisplacedOffsets(context, this.#offsets, this.#pending)
-    this.#commitGuard = new CommitGuard(context, this.groups)
-    this.staleMembers = new StaleMembers(this.groups, this.#offsets)
+    this.staleMembers = new StaleMembers(context, this.groups, this.#offsets)
+    this.#commitGuard = new CommitGuard(context, this.groups, this.staleMembers)
     this.topicGroups = new TopicGroups({
       context,
       groups: this.groups,
@@ -264,7 +263,7 @@ export class GroupShard implements Shard<GroupRecord> {
     request: CommitRequest,
     producer?: ProducerIdAndEpoch
   ): Promise<Result<readonly PartitionCommitResult[]>> {
-    const rejection = this.#checkCommit(request) ?? this.#commitGuard.checkCommit(request) ?? this.#displaced.settle()
+    const rejection = this.#checkCommit(request) ?? this.#displaced.settle()
     if (rejection !== undefined) return errFrom(rejection)
     const image = this.#context.image()
     const commitTimestamp = this.#context.clock.wallMs()
@@ -274,14 +273,13 @@ export class GroupShard implements Shard<GroupRecord> {
     const records: OffsetRecord[] = []
     const results = request.offsets.map((one): PartitionCommitResult => {
       const { leaderEpoch, metadata, offset, partition, topic } = one
-      const error = this.#checkOffset(image, one)
-      if (error === undefined || this.#isKeptForUndelete(image, one)) {
-        const topicId = error === undefined ? image.topicIdByName.get(topic)! : one.topicId!
+      const { error, topicId } = this.#destinationOf(image, request, one)
+      if (topicId !== undefined) {
         const value = { offset, leaderEpoch, metadata, commitTimestamp, expireTimestamp, topicId }
         records.push({
           kind: 'offset',
           group: request.groupId,
-          topic: error === undefined ? topic : displacedName(topic, topicId),
+          topic: image.topics.has(topicId) ? topic : displacedName(topic, topicId),
           partition,
           value: Object.assign(value, this.mirrored.lastCopied(request.groupId, topic, partition))
         })
@@ -306,12 +304,30 @@ export class GroupShard implements Shard<GroupRecord> {
     return written.ok ? ok(results) : written
   }
 
-  #isKeptForUndelete(
+  /** Returns the id of the topic for which the offset is stored, if any, and the error that the client gets. */
+  #destinationOf(
     image: MetadataImage,
-    { ignoresDeletion, metadata, partition, topic, topicId = '' }: OffsetToCommit
-  ): boolean {
-    const deleted = ignoresDeletion === true ? image.deletedTopics.get(topicId)?.topic : undefined
-    return deleted?.name === topic && partition in deleted.partitions && this.#checkMetadata(metadata) === undefined
+    request: CommitRequest,
+    one: OffsetToCommit
+  ): { readonly topicId: string | undefined; readonly error: Fault | undefined } {
+    const live = topicByName(image, one.topic)
+    // An error would keep the member from revoking its partitions, or end its application.
+    if (request.hasPositionsByTopicId !== true && this.staleMembers.isStale(request, one.topic))
+      return { topicId: this.#keptForUndelete(image, one, live!.rollback!.replacedTopicId), error: undefined }
+    const error = this.#commitGuard.checkCommit(request, live) ?? this.#checkOffset(image, request, one)
+    if (error === undefined) return { topicId: live!.id, error }
+    return { topicId: one.ignoresDeletion === true ? this.#keptForUndelete(image, one, one.topicId) : undefined, error }
+  }
+
+  /** Returns `topicId` if that topic can be undeleted, and the offset is valid in it. */
+  #keptForUndelete(
+    image: MetadataImage,
+    { metadata, partition, topic }: OffsetToCommit,
+    topicId = ''
+  ): string | undefined {
+    const deleted = image.deletedTopics.get(topicId)?.topic
+    const isValid = deleted?.name === topic && partition in deleted.partitions
+    return isValid && this.#checkMetadata(metadata) === undefined ? topicId : undefined
   }
 
   movesBack({ groupId, offsets }: CommitRequest): boolean {
@@ -345,13 +361,14 @@ export class GroupShard implements Shard<GroupRecord> {
     return group.checkCommit({ ...request, offsets })
   }
 
-  #checkOffset(image: MetadataImage, { metadata, partition, topic, topicId = '' }: OffsetToCommit): Fault | undefined {
+  #checkOffset(image: MetadataImage, request: CommitRequest, one: OffsetToCommit): Fault | undefined {
+    const { metadata, partition, topic, topicId = '' } = one
     if (topicId !== '' && topicId !== image.topicIdByName.get(topic)) {
       return fault('UNKNOWN_TOPIC_ID', `topic ${topic.slice(0, 249)} with id ${topicId.slice(0, 100)} does not exist`)
     }
     return (
       checkPartitionExists(image, { topic, partition }) ??
-      checkNotRollingBack(topicByName(image, topic)) ??
+      this.topicGroups.checkCommit(request, topicByName(image, topic), one) ??
       this.#checkMetadata(metadata)
     )
   }

@@ -1,6 +1,6 @@
 // Keeps a Kafka member of the consumer protocol from committing a position in a topic that a rollback has replaced.
 //
-// Such a client rejoins in the background, and sends each commit with its newest epoch and the newest topic id. Its
+// Such a client takes partitions in the background, and sends each commit with its newest epoch and the newest topic id. Its
 // application may still be processing records of the replaced topic then. Fetching the offsets shows that it is done.
 // A member that returns after its session has expired looks like a new one, so the rule applies to every member.
 
@@ -14,6 +14,7 @@ import { includedIn } from '../consumer/partition-sets.ts'
 import type { ConsumerMemberRecord, GroupRecord } from '../group-records.ts'
 import type { GroupRegistry } from '../group-registry.ts'
 import type { CommitRequest, FetchedOffset, OffsetFetchRequest } from '../requests.ts'
+import type { StaleMembers } from './stale-members.ts'
 
 /** The rule ends, because it delays the first commit of each member that seeks to its own positions and never fetches. */
 const GUARD_MS = 86_400_000
@@ -29,25 +30,30 @@ const NOT_RECORDED = fault('COORDINATOR_NOT_AVAILABLE', 'failed to record that a
 export class CommitGuard {
   readonly #context: ShardContext<GroupRecord>
   readonly #groups: GroupRegistry
+  readonly #staleMembers: StaleMembers
   /** When a member first tried to commit without a fetch, by topic id. Losing this only prolongs its wait. */
   readonly #rejectedMs = new WeakMap<ConsumerMemberRecord, Map<string, number>>()
 
-  constructor(context: ShardContext<GroupRecord>, groups: GroupRegistry) {
+  constructor(context: ShardContext<GroupRecord>, groups: GroupRegistry, staleMembers: StaleMembers) {
     this.#context = context
     this.#groups = groups
+    this.#staleMembers = staleMembers
   }
 
-  checkCommit({ groupId, hasPositionsByTopicId, memberId, offsets }: CommitRequest): Fault | undefined {
+  /** Returns the error for the request's offsets in one topic. Those in its other topics are not affected. */
+  checkCommit(
+    { groupId, hasPositionsByTopicId, memberId }: CommitRequest,
+    topic: TopicImage | undefined
+  ): Fault | undefined {
+    if (!this.#isGuarded(topic) || memberId === '' || hasPositionsByTopicId === true) return undefined
     const group = this.#groups.get(groupId)
-    if (!(group instanceof ConsumerGroup) || memberId === '' || hasPositionsByTopicId === true) return undefined
-    const guarded = this.#guardedIds(offsets)
-    if (guarded.length === 0) return undefined
+    if (!(group instanceof ConsumerGroup)) return undefined
     const member = group.members.get(memberId)
     // An empty group accepts commits without an epoch, which Java's consumer sends while it is outside the group.
     if (member === undefined) return NOT_FETCHED
-    const unfetched = unfetchedIds(member, guarded)
+    const unfetched = unfetchedIds(member, [topic!.id])
     if (unfetched.length === 0) return undefined
-    return this.#mustHavePolled(member, unfetched) ? this.#record(groupId, member, unfetched) : NOT_FETCHED
+    return this.#mustHavePolled(member, topic!.id) ? this.#record(groupId, member, unfetched) : NOT_FETCHED
   }
 
   /** Records who has fetched the offsets. The response must wait until that is replicated. */
@@ -58,7 +64,9 @@ export class CommitGuard {
     const found = offsets.filter((one) => one.fault === undefined && this.#isGuarded(this.#topicOf(one)))
     if (found.length === 0) return undefined
     for (const member of this.#sendersOf(group, request, found)) {
-      const unfetched = unfetchedIds(member, this.#guardedIds(found))
+      const sender = { groupId: group.id, memberId: member.id }
+      const current = found.filter(({ topic }) => !this.#staleMembers.isStale(sender, topic))
+      const unfetched = unfetchedIds(member, [...new Set(current.map((one) => this.#topicOf(one)!.id))])
       const error = unfetched.length > 0 ? this.#record(group.id, member, unfetched) : undefined
       if (error !== undefined) return error
     }
@@ -80,11 +88,10 @@ export class CommitGuard {
   }
 
   /** The rebalance timeout is max.poll.interval.ms. A consumer that has not polled for that long leaves its group. */
-  #mustHavePolled({ metadata }: ConsumerMember, topicIds: readonly string[]): boolean {
+  #mustHavePolled({ metadata }: ConsumerMember, topicId: string): boolean {
     const nowMs = this.#context.clock.monotonicMs()
     const byTopic = getOrCreate(this.#rejectedMs, metadata, () => new Map<string, number>())
-    const waitedMs = topicIds.map((id) => nowMs - getOrCreate(byTopic, id, () => nowMs))
-    return waitedMs.every((ms) => ms >= metadata.rebalanceTimeoutMs)
+    return nowMs - getOrCreate(byTopic, topicId, () => nowMs) >= metadata.rebalanceTimeoutMs
   }
 
   #record(group: string, { id, metadata }: ConsumerMember, topicIds: readonly string[]): Fault | undefined {
@@ -94,11 +101,6 @@ export class CommitGuard {
     const { isAppended, replication } = this.#context.write([{ kind: 'member', group, memberId: id, value }])
     this.#context.spawn(replication)
     return isAppended ? undefined : NOT_RECORDED
-  }
-
-  #guardedIds(partitions: readonly { readonly topic: string }[]): readonly string[] {
-    const guarded = partitions.filter((one) => this.#isGuarded(this.#topicOf(one)))
-    return [...new Set(guarded.map((one) => this.#topicOf(one)!.id))]
   }
 
   #topicOf({ topic }: { readonly topic: string }): TopicImage | undefined {

@@ -1,37 +1,54 @@
 // Tracks the group members that may have a position in a topic that a rollback has replaced.
 //
-// A Kafka consumer keeps its positions by topic name. A rebalance would not discard them, because a cooperative member
-// keeps those of the partitions that stay with it. Only the loss of its membership does, and only once the member learns
-// of it. A stale member is therefore removed at its own next request, and the rollback waits for that.
+// A Kafka consumer keeps its positions by topic name, for as long as it keeps the partitions. Each member therefore
+// revokes them as in any rebalance, and is stale until a request proves that. The rollback waits for it.
 //
-// Nothing is stored. After a failover, the next coordinator considers all members stale again.
+// Nothing is stored. After a failover, the next coordinator marks all members again.
 
-import { fault, type Fault } from '../../../src/lib/base/error-code.ts'
+import { fault, ok, type Fault, type Result } from '../../../src/lib/base/error-code.ts'
 import { StringMap, StringSet } from '../../../src/lib/base/string-map.ts'
-import type { MetadataImage, TopicImage } from '../../../src/lib/metadata/image.ts'
+import { topicByName, type MetadataImage, type TopicImage } from '../../../src/lib/metadata/image.ts'
 import { isRollbackPending } from '../../../src/lib/metadata/rollback.ts'
-import { JOIN_EPOCH } from '../consumer/consumer-checks.ts'
+import type { ShardContext } from '../../coordinator/shard.ts'
+import { ClassicGroup } from '../classic/classic-group.ts'
+import { ConsumerGroup } from '../consumer/consumer-group.ts'
+import type { GroupRecord } from '../group-records.ts'
 import type { GroupRegistry } from '../group-registry.ts'
 import type { Group } from '../group.ts'
 import type { CommittedOffsets } from '../offsets/committed-offsets.ts'
-import type { GroupClient } from '../requests.ts'
+import type { ClassicJoinRequest, ClassicSyncResponse, MemberIdentity } from '../requests.ts'
+import { ownedTopics, withoutTopics } from './classic-partitions.ts'
 
+const REJOIN = fault('REBALANCE_IN_PROGRESS', 'a topic of the group was rolled back', 'rejoin the group')
 const REMOVED = fault('UNKNOWN_MEMBER_ID', 'a topic of the group was rolled back', 'rejoin the group')
 
-interface MemberRequest {
-  readonly groupId: string
-  readonly memberId: string
-  /** Absent in the classic protocol. */
-  readonly memberEpoch?: number
+type Member = Pick<MemberIdentity, 'groupId' | 'memberId'>
+
+/** The progress of a member. Only members of the classic protocol use the fields. */
+interface Mark {
+  readonly rebalanceTimeoutMs: number
+  /** When the member was told to rejoin, unless it has done so since. */
+  askedMs?: number | undefined
+  /** How far it is with partitions that it kept while it rejoined. */
+  stage?: 'claimed' | 'withheld'
+}
+
+interface MarkedMembers {
+  readonly topic: string
+  /** Keyed by group and then by member id. */
+  readonly groups: StringMap<StringMap<Mark>>
+  readonly markedAgain: StringSet
 }
 
 export class StaleMembers {
+  readonly #context: ShardContext<GroupRecord>
   readonly #groups: GroupRegistry
   readonly #offsets: CommittedOffsets
-  /** The ids of the members, keyed by the id of the new topic and then by group. */
-  readonly #byTopic = new Map<string, StringMap<StringSet>>()
+  /** Keyed by the id of the new topic. */
+  readonly #byTopic = new Map<string, MarkedMembers>()
 
-  constructor(groups: GroupRegistry, offsets: CommittedOffsets) {
+  constructor(context: ShardContext<GroupRecord>, groups: GroupRegistry, offsets: CommittedOffsets) {
+    this.#context = context
     this.#groups = groups
     this.#offsets = offsets
   }
@@ -41,42 +58,109 @@ export class StaleMembers {
     for (const id of this.#byTopic.keys()) if (!isRollbackPending(topics.get(id))) this.#byTopic.delete(id)
     for (const id of changedTopicIds) {
       const topic = topics.get(id)
-      if (isRollbackPending(topic) && !this.#byTopic.has(id)) this.#byTopic.set(id, this.#membersOf(topic!))
+      if (isRollbackPending(topic) && !this.#byTopic.has(id)) this.#byTopic.set(id, this.#markMembers(topic!))
     }
   }
 
-  #membersOf({ name }: TopicImage): StringMap<StringSet> {
+  #markMembers({ name }: TopicImage): MarkedMembers {
     const hasOffsets = ({ id }: Group) => [...this.#offsets.topicsOf(id)].some((key) => key.split(':')[0] === name)
     const readers = [...this.#groups.all].filter((group) => group.subscribedTopics()?.has(name) ?? hasOffsets(group))
-    return new StringMap(readers.map((group) => [group.id, new StringSet(memberIdsOf(group))]))
+    return {
+      topic: name,
+      groups: new StringMap(readers.map((group) => [group.id, newMarks(group)])),
+      markedAgain: new StringSet()
+    }
   }
 
-  /** Removes a stale member from its group, and returns the error with which its request must fail. */
-  fence({ groupId, memberEpoch, memberId }: MemberRequest, client: GroupClient): Fault | undefined {
-    if (this.#byTopic.size === 0) return undefined
-    const marks = [...this.#byTopic.values()].filter((groups) => groups.get(groupId)?.has(memberId) === true)
-    if (marks.length === 0) return undefined
-    // A gRPC member's partitions have topic ids, and a member that joins or leaves has given up its positions.
-    if (client.protocol === 'grpc' || (memberEpoch !== undefined && memberEpoch <= JOIN_EPOCH)) {
-      for (const groups of marks) groups.get(groupId)!.delete(memberId)
-      return undefined
-    }
-    // The mark stays, because the response may be lost.
-    this.#groups.leave(groupId, [{ memberId, groupInstanceId: null, reason: null }])
-    return REMOVED
+  #marksOf({ groupId, memberId }: Member): readonly { readonly topic: string; readonly mark: Mark }[] {
+    return [...this.#byTopic.values()].flatMap(({ groups, topic }) => {
+      const mark = groups.get(groupId)?.get(memberId)
+      return mark === undefined ? [] : [{ topic, mark }]
+    })
+  }
+
+  /** Removes the member's marks, except for the `kept` topics. */
+  unmark({ groupId, memberId }: Member, kept: ReadonlySet<string> = new Set()): void {
+    for (const { groups, topic } of this.#byTopic.values()) if (!kept.has(topic)) groups.get(groupId)?.delete(memberId)
+  }
+
+  /** Each member is marked again only once, so that one that seeks to its own positions cannot block the rollback. */
+  markAgain({ groupId, memberId }: Member, topicId: string): void {
+    const marked = this.#byTopic.get(topicId)
+    const marks = marked?.groups.get(groupId)
+    if (marks === undefined || marked!.markedAgain.has(memberId)) return
+    const mark = newMarks(this.#groups.get(groupId)).get(memberId)
+    if (mark === undefined) return
+    marked!.markedAgain.add(memberId)
+    marks.set(memberId, mark)
+  }
+
+  /** Returns true if the member's position in the topic with this name is one in the replaced topic. */
+  isStale({ groupId, memberId }: Member, topic: string): boolean {
+    const image = this.#context.image()
+    const marks = this.#byTopic.get(topicByName(image, topic)?.id ?? '')?.groups.get(groupId)
+    if (marks?.has(memberId) !== true) return false
+    const group = this.#groups.get(groupId)
+    const member = group instanceof ConsumerGroup ? group.members.get(memberId) : undefined
+    if (member?.metadata.classicMemberMetadata !== null) return true
+    // The consumer protocol assigns by topic id, so it revokes the old partitions before it assigns the new ones.
+    return member.held.some(({ partitions }) => partitions.some(({ topicId }) => !image.topics.has(topicId)))
   }
 
   /** Counts the stale members that are still in their groups. Returns undefined before `update` has seen the rollback. */
   count(topicId: string): number | undefined {
-    const groups = this.#byTopic.get(topicId)
-    if (groups === undefined) return undefined
+    const marked = this.#byTopic.get(topicId)
+    if (marked === undefined) return undefined
     let count = 0
-    for (const [id, members] of groups)
-      count += memberIdsOf(this.#groups.get(id)).filter((one) => members.has(one)).length
+    for (const groupId of marked.groups.keys()) {
+      for (const memberId of newMarks(this.#groups.get(groupId)).keys())
+        if (this.isStale({ groupId, memberId }, marked.topic)) count++
+    }
     return count
+  }
+
+  // ---- classic protocol -------------------------------------------------------------------------------------
+
+  /** Returns the error for a heartbeat that the group has accepted. It is repeated, because clients can drop one. */
+  afterHeartbeat(member: Member): Fault | undefined {
+    const marks = this.#marksOf(member)
+    if (marks.length === 0) return undefined
+    const nowMs = this.#context.clock.monotonicMs()
+    const isOverdue = marks.some(({ mark }) => nowMs - (mark.askedMs ??= nowMs) > mark.rebalanceTimeoutMs)
+    return isOverdue ? this.#remove(member) : REJOIN
+  }
+
+  /** An eager member has revoked everything before it joins. A cooperative one lists what it has kept. */
+  beforeJoin(request: ClassicJoinRequest): Fault | undefined {
+    if (this.#marksOf(request).length === 0) return undefined
+    this.unmark(request, ownedTopics(request))
+    const marks = this.#marksOf(request)
+    if (marks.some(({ mark }) => mark.stage === 'withheld')) return this.#remove(request)
+    for (const { mark } of marks) Object.assign(mark, { askedMs: undefined, stage: 'claimed' })
+    return undefined
+  }
+
+  /** Withholds the partitions from a member that has claimed them. It then revokes them and rejoins by itself. */
+  afterSync(member: Member, synced: Result<ClassicSyncResponse>): Result<ClassicSyncResponse> {
+    const marks = this.#marksOf(member).filter(({ mark }) => mark.stage !== undefined)
+    if (!synced.ok || marks.length === 0) return synced
+    for (const { mark } of marks) mark.stage = 'withheld'
+    const topics = marks.map(({ topic }) => topic)
+    return ok({ ...synced.value, assignment: withoutTopics(synced.value.assignment, topics) })
+  }
+
+  /** The last resort for a member that does not revoke. It loses all of its partitions. */
+  #remove({ groupId, memberId }: Member): Fault {
+    this.#groups.leave(groupId, [{ memberId, groupInstanceId: null, reason: null }])
+    return REMOVED
   }
 }
 
-function memberIdsOf(group: Group | undefined): readonly string[] {
-  return group?.describe().members.map(({ memberId }) => memberId) ?? []
+function newMarks(group: Group | undefined): StringMap<Mark> {
+  const marks = new StringMap<Mark>()
+  if (group instanceof ClassicGroup)
+    for (const { id, rebalanceTimeoutMs } of group.members.all) marks.set(id, { rebalanceTimeoutMs })
+  if (group instanceof ConsumerGroup)
+    for (const [id, { metadata }] of group.members) marks.set(id, { rebalanceTimeoutMs: metadata.rebalanceTimeoutMs })
+  return marks
 }

@@ -1,5 +1,5 @@
 // Reads and installs what the groups of one shard store about a topic. An installation writes only what the topic lacks,
-// and only while its rollback is pending. Nothing else writes then, so a repeated or late request changes nothing.
+// and only while its rollback is pending. No position can move then, so a repeated or late request changes nothing.
 
 import { err, errFrom, ok, type Fault, type Result } from '../../../src/lib/base/error-code.ts'
 import type { TopicImage } from '../../../src/lib/metadata/image.ts'
@@ -10,6 +10,7 @@ import type { GroupRegistry } from '../group-registry.ts'
 import type { CommittedOffsets } from '../offsets/committed-offsets.ts'
 import type { DisplacedOffsets } from '../offsets/displaced-offsets.ts'
 import type { OffsetRecord } from '../offsets/pending-offsets.ts'
+import type { CommitRequest, OffsetToCommit } from '../requests.ts'
 import { PageKind } from '../share/delivery-state.ts'
 import type { ShareGroups } from '../share/share-groups.ts'
 import type { ShareRecord } from '../share/share-records.ts'
@@ -90,6 +91,28 @@ export class TopicGroups {
    */
   checkReadable(topic: TopicImage | undefined): Fault | undefined {
     return topic !== undefined && this.#installed.has(topic.id) ? undefined : checkNotRollingBack(topic)
+  }
+
+  /**
+   * While the rollback is pending, a member may commit only the position at which it starts. Java's consumer does that in
+   * every rebalance, and would stall its group with retries. Any other position is probably one in the replaced topic.
+   */
+  checkCommit(
+    request: CommitRequest,
+    topic: TopicImage | undefined,
+    { offset, partition }: OffsetToCommit
+  ): Fault | undefined {
+    const pending = checkNotRollingBack(topic)
+    if (pending === undefined || request.memberId === '' || !this.#installed.has(topic!.id)) return pending
+    const { id, name, restored } = topic!
+    const installed = this.#deps.offsets.get(request.groupId, name, partition)
+    const starts =
+      installed?.topicId === id
+        ? [installed.offset]
+        : [restored?.startOffsets[partition], restored?.endOffsets[partition]]
+    if (starts.includes(offset)) return undefined
+    if (request.hasPositionsByTopicId !== true) this.#deps.staleMembers.markAgain(request, id)
+    return pending
   }
 
   #hasSameKind({ group, offset, page, partition }: TopicGroupEntry, { name }: TopicImage): boolean {

@@ -83,7 +83,7 @@ export class RunningRestore implements PointSource {
     if (this.#problem !== undefined) problems.unshift(this.#problem)
     const { staleMembers } = this.#installer
     if (staleMembers > 0 && isRollbackPending(image.topics.get(this.#id))) {
-      const message = `the rollback needs a heartbeat or the session timeout of ${countText(staleMembers, 'group member')}`
+      const message = `the rollback is waiting for ${countText(staleMembers, 'group member')} to revoke the topic's partitions or time out`
       problems.push({ code: 'members', message, topic: '' })
     }
     const byTopic = [...groupByKey(complete, ({ topicId }) => topicId)]

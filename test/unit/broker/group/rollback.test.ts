@@ -2,21 +2,40 @@
 
 import { expect } from 'chai'
 
-import { NOT_A_MEMBER, type CommitRequest } from '../../../../broker/group/requests.ts'
+import { NOT_A_MEMBER, type CommitRequest, type PartitionCommitResult } from '../../../../broker/group/requests.ts'
 import { encodeDeliveryState, PageKind, stateStartingAt } from '../../../../broker/group/share/delivery-state.ts'
 import { noop } from '../../../../src/lib/base/async.ts'
 import { ErrorCode, ok, valueOf, type Result } from '../../../../src/lib/base/error-code.ts'
 import { FEATURE_LEVELS } from '../../../../src/lib/base/features.ts'
 import { NODE } from '../../../../src/lib/base/principal.ts'
+import {
+  readConsumerAssignment,
+  writeConsumerAssignment,
+  writeConsumerSubscription
+} from '../../../../src/lib/kafka/consumer-protocol.ts'
 import { buildControlBatch } from '../../../../src/lib/records/builder.ts'
 import type { TopicGroupEntry } from '../../../../src/lib/rpc/messages.ts'
 import { ClassicTestMember, formGroup } from './classic-test-member.ts'
-import { TestMember } from './consumer-test-member.ts'
+import { settleMembers, TestMember } from './consumer-test-member.ts'
 import { CoordinatorFixture, SETTINGS, TestClient } from './coordinator-fixture.ts'
 
 const NEW_ID = 'a'.repeat(32)
-const ROLLBACK = { kind: 'topicRollback', topicId: NEW_ID, replacedTopicId: '', formerIds: [] } as const
+const ROLLBACK = { kind: 'topicRollback', topicId: NEW_ID, formerIds: [] } as const
 const codeOf = (result: Result<unknown>) => (result.ok ? 0 : result.fault.code)
+const commitCodeOf = (result: Result<readonly PartitionCommitResult[]>) =>
+  result.ok ? (result.value[0]!.fault?.code ?? 0) : result.fault.code
+
+function requestOf(memberId: string, epoch: number, ...topics: string[]): CommitRequest {
+  const offsets = topics.map((topic) => ({ topic, partition: 0, offset: 9, leaderEpoch: -1, metadata: '' }))
+  return {
+    groupId: 'g',
+    memberId,
+    generationIdOrMemberEpoch: epoch,
+    groupInstanceId: null,
+    retentionTimeMs: -1,
+    offsets
+  }
+}
 
 function offsetEntry(offset: number): TopicGroupEntry {
   return { group: 'g', partition: 0, offset: { offset, leaderEpoch: -1, metadata: '', retentionMs: -1 } }
@@ -25,11 +44,13 @@ function offsetEntry(offset: number): TopicGroupEntry {
 describe('a coordinator during a rollback', () => {
   let fixture: CoordinatorFixture
   let startedAtMs: number
+  let replacedTopicId: string
   beforeEach(async () => {
     fixture = await new CoordinatorFixture().start()
     startedAtMs = fixture.time.wallMs()
     fixture.setTopic('t', 1)
     fixture.setTopic('other', 1)
+    replacedTopicId = fixture.topicId('t')
     fixture.apply([{ kind: 'featureLevel', level: FEATURE_LEVELS.rollback }])
   })
   afterEach(() => {
@@ -39,19 +60,20 @@ describe('a coordinator during a rollback', () => {
 
   function replaceTopic(): void {
     const { id: topicId, partitions } = fixture.image.topics.get(fixture.topicId('t'))!
+    const times = { deletedOffset: 1, deletedMs: startedAtMs, expiresMs: Number.MAX_SAFE_INTEGER }
     fixture.apply([
-      { kind: 'removeTopic', topicId },
+      { kind: 'retainTopic', topicId, ...times, nextProducerId: 0, aclHash: '', discardedBy: [] },
       { kind: 'topic', topicId: NEW_ID, name: 't' },
       { kind: 'partition', topicId: NEW_ID, partition: 0, ...partitions[0]! },
-      { ...ROLLBACK, startedAtMs, isPending: true }
+      { ...ROLLBACK, replacedTopicId, startedAtMs, isPending: true }
     ])
   }
-  const finish = () => fixture.apply([{ ...ROLLBACK, startedAtMs, isPending: false }])
+  const finish = () => fixture.apply([{ ...ROLLBACK, replacedTopicId, startedAtMs, isPending: false }])
   const install = (...entries: TopicGroupEntry[]) =>
     fixture.groups.withTopicGroups(0, (groups) => groups.install(NEW_ID, entries))
   const countStale = async () => valueOf(await install())
-  const read = async () =>
-    valueOf(await fixture.groups.withTopicGroups(0, (groups) => Promise.resolve(ok(groups.read(NEW_ID, 0))))).entries
+  const read = async (topicId = NEW_ID) =>
+    valueOf(await fixture.groups.withTopicGroups(0, (groups) => Promise.resolve(ok(groups.read(topicId, 0))))).entries
   const fetch = (requireStable: boolean, topic = 't', memberId: string | null = null, memberEpoch = -1) =>
     fixture.groups.fetchOffsets({
       groupId: 'g',
@@ -60,6 +82,9 @@ describe('a coordinator during a rollback', () => {
       requireStable,
       partitions: [{ topic, partition: 0 }]
     })
+  const position = async (topic = 't') => valueOf(await fetch(true, topic))[0]!.offset
+  const commit = async ({ epoch, id }: Pick<TestMember, 'epoch' | 'id'>, topic = 't') =>
+    commitCodeOf(await fixture.groups.commit(requestOf(id, epoch, topic)))
 
   it('neither reports nor accepts positions in the topic until the end, and installs each only once', async () => {
     expect(codeOf(await install(offsetEntry(1)))).to.equal(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS)
@@ -94,57 +119,118 @@ describe('a coordinator during a rollback', () => {
     expect(valueOf(reset)[0]!.fault?.code).to.equal(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS)
   })
 
-  it('waits for each classic member, and removes it at its next request', async () => {
-    const members = ['a', 'b', 'c', 'silent'].map(
-      (name) => new ClassicTestMember(fixture, name, { groupInstanceId: name })
-    )
-    await formGroup(fixture, members)
-    replaceTopic()
-    await fixture.failOver()
-    expect(await countStale()).to.equal(4)
-    const faults = [
-      members[0]!.heartbeat()?.code,
-      codeOf(await members[1]!.sync()),
-      (await members[2]!.send()).fault?.code
-    ]
-    expect(faults).to.deep.equal(faults.map(() => ErrorCode.UNKNOWN_MEMBER_ID))
-    expect(await countStale()).to.equal(1)
-    await fixture.time.advance(10_001)
-    expect(await countStale()).to.equal(0)
+  describe('with classic members', () => {
+    const { REBALANCE_IN_PROGRESS, UNKNOWN_MEMBER_ID } = ErrorCode
+    const BOTH = ['t', 'other'].map((topic) => ({ topic, partitions: [0] }))
+    const owning = (ownedPartitions: typeof BOTH) => ({
+      protocols: [
+        {
+          name: 'sticky',
+          metadata: writeConsumerSubscription({ topics: ['t', 'other'], userData: null, ownedPartitions })
+        }
+      ]
+    })
+
+    /** Rejoins as the only member, and returns the topics that it is assigned. */
+    async function rejoin(member: ClassicTestMember, owned: typeof BOTH, userData: Uint8Array | null = null) {
+      const { fault, generationId, memberId } = await fixture.time.result(member.join(owning(owned)))
+      if (fault !== undefined) return fault.code
+      const assignment = writeConsumerAssignment({ assignedPartitions: BOTH, userData })
+      const identity = { groupId: 'g', generationId, memberId, groupInstanceId: null }
+      const request = { ...identity, protocolType: null, protocolName: null, assignments: [{ memberId, assignment }] }
+      const synced = valueOf(await fixture.time.result(fixture.groups.sync(request, member.client)))
+      return valueOf(readConsumerAssignment(synced.assignment)).assignedPartitions.map(({ topic }) => topic)
+    }
+
+    it('waits for each of them to rejoin, however many errors it ignores', async () => {
+      const members = ['a', 'b', 'silent'].map((name) => new ClassicTestMember(fixture, name))
+      await formGroup(fixture, members)
+      replaceTopic()
+      await fixture.failOver()
+      const codes = [members[1]!.heartbeat()?.code, members[1]!.heartbeat()?.code]
+      expect([codes, await countStale()]).to.deep.equal([[REBALANCE_IN_PROGRESS, REBALANCE_IN_PROGRESS], 3])
+      expect((await members[1]!.send()).fault).to.equal(undefined)
+      expect([members[1]!.heartbeat(), await countStale()]).to.deep.equal([undefined, 2])
+      await fixture.time.advance(10_001)
+      expect(await countStale()).to.equal(0)
+    })
+
+    it('lets a cooperative one revoke only the topic, and commit everything first', async () => {
+      const member = new ClassicTestMember(fixture, 'a')
+      await rejoin(member, [])
+      replaceTopic()
+      await install(offsetEntry(3))
+      expect(await rejoin(member, BOTH)).to.deep.equal(['other'])
+      expect([member.heartbeat()?.code, await countStale()]).to.deep.equal([REBALANCE_IN_PROGRESS, 1])
+      for (const topic of ['t', 'other']) expect(valueOf(await member.commit(9, topic))[0]!.fault).to.equal(undefined)
+      expect(await rejoin(member, BOTH.slice(1))).to.deep.equal(['t', 'other'])
+      expect([member.heartbeat(), await countStale()]).to.deep.equal([undefined, 0])
+      finish()
+      expect([await position(), await position('other')]).to.deep.equal([3, 9])
+      expect((await read(replacedTopicId)).map(({ offset }) => offset?.offset)).to.deep.equal([9])
+    })
+
+    it('accepts the restored position from one that has rejoined, and makes it rejoin once more for another', async () => {
+      const member = new ClassicTestMember(fixture, 'a')
+      await rejoin(member, [])
+      replaceTopic()
+      valueOf(await fixture.groups.withTopicGroups(0, (groups) => groups.install(NEW_ID, [offsetEntry(3)], true)))
+      await rejoin(member, [])
+      const commitAt = async (offset: number) => [commitCodeOf(await member.commit(offset)), await countStale()]
+      expect(await commitAt(3)).to.deep.equal([0, 0])
+      expect(await commitAt(9)).to.deep.equal([ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, 1])
+      expect(await commitAt(9)).to.deep.equal([0, 1])
+      await rejoin(member, [])
+      expect(await commitAt(9)).to.deep.equal([ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, 0])
+      expect(await position()).to.equal(3)
+    })
+
+    it('removes one whose assignment cannot be changed', async () => {
+      const member = new ClassicTestMember(fixture, 'a')
+      await rejoin(member, [])
+      replaceTopic()
+      expect(await rejoin(member, BOTH, Uint8Array.of(1))).to.deep.equal(['t', 'other'])
+      expect([await rejoin(member, BOTH), await countStale()]).to.deep.equal([UNKNOWN_MEMBER_ID, 0])
+    })
+
+    it('removes one that only sends heartbeats for its rebalance timeout', async () => {
+      const member = new ClassicTestMember(fixture, 'a')
+      await rejoin(member, [])
+      replaceTopic()
+      for (let ms = 0; ms <= 60_000; ms += 5_000) {
+        expect(member.heartbeat()?.code).to.equal(REBALANCE_IN_PROGRESS)
+        await fixture.time.advance(5_000)
+      }
+      expect([member.heartbeat()?.code, await countStale()]).to.deep.equal([UNKNOWN_MEMBER_ID, 0])
+    })
   })
 
-  it('removes a Kafka member of the consumer protocol, but no gRPC member, and none that reads other topics', async () => {
-    const kafka = new TestMember(fixture, 'kafka')
-    const grpc = new TestMember(fixture, 'grpc')
-    const other = new TestMember(fixture, 'other', { groupId: 'h', subscribedTopicNames: ['other'] })
+  it('waits until a Kafka member of the consumer protocol has revoked the old partitions, and for no gRPC member', async () => {
+    const kafka = new TestMember(fixture, 'kafka', { subscribedTopicNames: ['t', 'other'] })
+    const grpc = new TestMember(fixture, 'grpc', { groupId: 'h' })
     grpc.client = new TestClient('grpc', 'grpc')
-    for (const member of [kafka, grpc, other]) valueOf(await member.join())
+    for (const member of [kafka, grpc]) valueOf(await member.join())
     replaceTopic()
+    await fixture.failOver()
     expect(await countStale()).to.equal(2)
-    expect(codeOf(await grpc.heartbeat())).to.equal(0)
-    expect(codeOf(await kafka.heartbeat())).to.equal(ErrorCode.UNKNOWN_MEMBER_ID)
-    valueOf(await kafka.join())
-    expect(codeOf(await kafka.heartbeat())).to.equal(0)
-    expect(await countStale()).to.equal(0)
+    valueOf(await grpc.send({ groupId: 'h', topicPartitions: grpc.owned }))
+    valueOf(await kafka.heartbeat())
+    expect([kafka.partitions(), kafka.partitions('other'), await countStale()]).to.deep.equal([[], [0], 1])
+    expect([await commit(kafka), await commit(kafka, 'other'), await countStale()]).to.deep.equal([0, 0, 1])
+    valueOf(await kafka.heartbeat())
+    expect([kafka.partitions(), await countStale()]).to.deep.equal([[0], 0])
+    finish()
+    expect([await position(), await position('other')]).to.deep.equal([-1, 9])
   })
 
   describe('and after it', () => {
     const REJECTED = ErrorCode.UNKNOWN_MEMBER_ID
     const PRODUCER = { transactionalId: 'x', producerId: 7, producerEpoch: 0, verifyOnly: false }
-    const requestOf = (memberId: string, epoch: number, topic = 't'): CommitRequest => ({
-      groupId: 'g',
-      memberId,
-      generationIdOrMemberEpoch: epoch,
-      groupInstanceId: null,
-      retentionTimeMs: -1,
-      offsets: [{ topic, partition: 0, offset: 9, leaderEpoch: -1, metadata: '' }]
-    })
-    const commit = async ({ epoch, id }: Pick<TestMember, 'epoch' | 'id'>, topic = 't') =>
-      codeOf(await fixture.groups.commit(requestOf(id, epoch, topic)))
     const commitInTransaction = async (memberId: string, epoch: number) =>
-      codeOf(await fixture.groups.commit({ ...requestOf(memberId, epoch), isTxnOffsetCommit: true }, NODE, PRODUCER))
+      commitCodeOf(
+        await fixture.groups.commit({ ...requestOf(memberId, epoch, 't'), isTxnOffsetCommit: true }, NODE, PRODUCER)
+      )
     const fetchAs = async ({ epoch, id }: TestMember, topic = 't') => codeOf(await fetch(true, topic, id, epoch))
-    const position = async () => valueOf(await fetch(true))[0]!.offset
 
     async function rollBack(whilePending: () => unknown = noop): Promise<void> {
       replaceTopic()
@@ -154,14 +240,15 @@ describe('a coordinator during a rollback', () => {
       finish()
     }
 
-    /** Returns a member that the rollback has removed, and that has rejoined without its application noticing. */
+    /** Returns a member that has taken the new partitions without its application noticing. */
     async function rejoinedMember(): Promise<TestMember> {
       const kafka = new TestMember(fixture, 'kafka')
       valueOf(await kafka.join())
       await rollBack(async () => {
-        expect(codeOf(await kafka.heartbeat())).to.equal(REJECTED)
-        valueOf(await kafka.join())
-        await fetchAs(kafka)
+        valueOf(await fixture.groups.withTopicGroups(0, (groups) => groups.install(NEW_ID, [], true)))
+        // This does not count, because the member still has the old partition.
+        expect(await fetchAs(kafka)).to.equal(0)
+        await settleMembers([kafka])
       })
       return kafka
     }
@@ -169,7 +256,8 @@ describe('a coordinator during a rollback', () => {
     it('accepts no commit from a rejoined member until it has fetched its offsets, across failovers', async () => {
       const kafka = await rejoinedMember()
       await fetchAs(kafka, 'other')
-      expect([await commit(kafka), await commit(kafka, 'other')]).to.deep.equal([REJECTED, 0])
+      const both = valueOf(await fixture.groups.commit(requestOf(kafka.id, kafka.epoch, 't', 'other')))
+      expect([both.map(({ fault }) => fault?.code), await position('other')]).to.deep.equal([[REJECTED, undefined], 9])
       await fixture.failOver()
       expect([await commit(kafka), await position()]).to.deep.equal([REJECTED, 3])
       expect(await fetchAs(kafka)).to.equal(0)
@@ -243,8 +331,8 @@ describe('a coordinator during a rollback', () => {
       valueOf(await grpc.join())
       await rollBack(() => grpc.heartbeat())
       await fixture.failOver()
-      const request = { ...requestOf(grpc.id, grpc.epoch), hasPositionsByTopicId: true }
-      expect(codeOf(await fixture.groups.commit(request))).to.equal(0)
+      const request = { ...requestOf(grpc.id, grpc.epoch, 't'), hasPositionsByTopicId: true }
+      expect(commitCodeOf(await fixture.groups.commit(request))).to.equal(0)
       valueOf(await grpc.leave())
       expect(await commit({ id: '', epoch: -1 })).to.equal(0)
       await fixture.time.advance(86_400_000)
@@ -261,7 +349,7 @@ describe('a coordinator during a rollback', () => {
       expect([codeOf(await member.commit(9)), await position()]).to.deep.equal([REJECTED, 3])
       const successor = new ClassicTestMember(fixture, 'b')
       await formGroup(fixture, [successor])
-      expect([codeOf(await successor.commit(9)), await position()]).to.deep.equal([0, 9])
+      expect([commitCodeOf(await successor.commit(9)), await position()]).to.deep.equal([0, 9])
     })
 
     it('applies the same rule to transactions, and ignores one that was open before', async () => {
