@@ -5,7 +5,9 @@ import {
   readConsumerSubscription,
   writeConsumerAssignment
 } from '../../../src/lib/kafka/consumer-protocol.ts'
-import type { ClassicJoinRequest } from '../requests.ts'
+import type { ClassicJoinRequest, ClassicSyncResponse } from '../requests.ts'
+
+const STREAMS_PROTOCOL = 'stream'
 
 /** Returns the topics of the partitions that a member has kept while it rejoins. */
 export function ownedTopics({ protocols }: ClassicJoinRequest): ReadonlySet<string> {
@@ -16,10 +18,10 @@ export function ownedTopics({ protocols }: ClassicJoinRequest): ReadonlySet<stri
   return new Set(owned.filter(({ partitions }) => partitions.length > 0).map(({ topic }) => topic))
 }
 
-/** An assignment with user data stays as it is, because Kafka Streams fails if that does not match the partitions. */
-export function withoutTopics(assignment: Uint8Array, topics: readonly string[]): Uint8Array {
-  const read = readConsumerAssignment(assignment)
-  if (!read.ok || (read.value.userData?.length ?? 0) > 0) return assignment
+/** The assignment of Kafka Streams stays as it is, because it fails if the tasks in its user data lack partitions. */
+export function withoutTopics(synced: ClassicSyncResponse, topics: readonly string[]): ClassicSyncResponse {
+  const read = readConsumerAssignment(synced.assignment)
+  if (!read.ok || synced.protocolName === STREAMS_PROTOCOL) return synced
   const assignedPartitions = read.value.assignedPartitions.filter(({ topic }) => !topics.includes(topic))
-  return writeConsumerAssignment({ assignedPartitions, userData: read.value.userData }, 0)
+  return { ...synced, assignment: writeConsumerAssignment({ assignedPartitions, userData: read.value.userData }, 0) }
 }

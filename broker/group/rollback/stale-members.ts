@@ -27,10 +27,13 @@ type Member = Pick<MemberIdentity, 'groupId' | 'memberId'>
 /** The progress of a member. Only members of the classic protocol use the fields. */
 interface Mark {
   readonly rebalanceTimeoutMs: number
+  readonly sessionTimeoutMs: number
   /** When the member was told to rejoin, unless it has done so since. */
   askedMs?: number | undefined
   /** How far it is with partitions that it kept while it rejoined. */
   stage?: 'claimed' | 'withheld'
+  /** A client can keep fetching after its removal, so it counts as stale for as long as a silent one would. */
+  removedMs?: number
 }
 
 interface MarkedMembers {
@@ -107,12 +110,15 @@ export class StaleMembers {
     return member.held.some(({ partitions }) => partitions.some(({ topicId }) => !image.topics.has(topicId)))
   }
 
-  /** Counts the stale members that are still in their groups. Returns undefined before `update` has seen the rollback. */
+  /** Counts the stale members, except those that have left or timed out. Returns undefined before `update` has seen the rollback. */
   count(topicId: string): number | undefined {
     const marked = this.#byTopic.get(topicId)
     if (marked === undefined) return undefined
+    const nowMs = this.#context.clock.monotonicMs()
     let count = 0
-    for (const groupId of marked.groups.keys()) {
+    for (const [groupId, marks] of marked.groups) {
+      for (const { removedMs = -Infinity, sessionTimeoutMs } of marks.values())
+        if (nowMs - removedMs < sessionTimeoutMs) count++
       for (const memberId of newMarks(this.#groups.get(groupId)).keys())
         if (this.isStale({ groupId, memberId }, marked.topic)) count++
     }
@@ -132,7 +138,7 @@ export class StaleMembers {
 
   /** An eager member has revoked everything before it joins. A cooperative one lists what it has kept. */
   beforeJoin(request: ClassicJoinRequest): Fault | undefined {
-    if (this.#marksOf(request).length === 0) return undefined
+    if (this.#marksOf(request).every(({ mark }) => mark.removedMs !== undefined)) return undefined
     this.unmark(request, ownedTopics(request))
     const marks = this.#marksOf(request)
     if (marks.some(({ mark }) => mark.stage === 'withheld')) return this.#remove(request)
@@ -146,11 +152,12 @@ export class StaleMembers {
     if (!synced.ok || marks.length === 0) return synced
     for (const { mark } of marks) mark.stage = 'withheld'
     const topics = marks.map(({ topic }) => topic)
-    return ok({ ...synced.value, assignment: withoutTopics(synced.value.assignment, topics) })
+    return ok(withoutTopics(synced.value, topics))
   }
 
   /** The last resort for a member that does not revoke. It loses all of its partitions. */
   #remove({ groupId, memberId }: Member): Fault {
+    for (const { mark } of this.#marksOf({ groupId, memberId })) mark.removedMs ??= this.#context.clock.monotonicMs()
     this.#groups.leave(groupId, [{ memberId, groupInstanceId: null, reason: null }])
     return REMOVED
   }
@@ -159,8 +166,12 @@ export class StaleMembers {
 function newMarks(group: Group | undefined): StringMap<Mark> {
   const marks = new StringMap<Mark>()
   if (group instanceof ClassicGroup)
-    for (const { id, rebalanceTimeoutMs } of group.members.all) marks.set(id, { rebalanceTimeoutMs })
+    for (const { id, rebalanceTimeoutMs, sessionTimeoutMs } of group.members.all)
+      marks.set(id, { rebalanceTimeoutMs, sessionTimeoutMs })
   if (group instanceof ConsumerGroup)
-    for (const [id, { metadata }] of group.members) marks.set(id, { rebalanceTimeoutMs: metadata.rebalanceTimeoutMs })
+    for (const [id, { metadata }] of group.members) {
+      const sessionTimeoutMs = metadata.classicMemberMetadata?.sessionTimeoutMs ?? 0
+      marks.set(id, { rebalanceTimeoutMs: metadata.rebalanceTimeoutMs, sessionTimeoutMs })
+    }
   return marks
 }

@@ -122,20 +122,20 @@ describe('a coordinator during a rollback', () => {
   describe('with classic members', () => {
     const { REBALANCE_IN_PROGRESS, UNKNOWN_MEMBER_ID } = ErrorCode
     const BOTH = ['t', 'other'].map((topic) => ({ topic, partitions: [0] }))
-    const owning = (ownedPartitions: typeof BOTH) => ({
+    const owning = (ownedPartitions: typeof BOTH, name: string) => ({
       protocols: [
         {
-          name: 'sticky',
+          name,
           metadata: writeConsumerSubscription({ topics: ['t', 'other'], userData: null, ownedPartitions })
         }
       ]
     })
 
     /** Rejoins as the only member, and returns the topics that it is assigned. */
-    async function rejoin(member: ClassicTestMember, owned: typeof BOTH, userData: Uint8Array | null = null) {
-      const { fault, generationId, memberId } = await fixture.time.result(member.join(owning(owned)))
+    async function rejoin(member: ClassicTestMember, owned: typeof BOTH, protocol = 'sticky') {
+      const { fault, generationId, memberId } = await fixture.time.result(member.join(owning(owned, protocol)))
       if (fault !== undefined) return fault.code
-      const assignment = writeConsumerAssignment({ assignedPartitions: BOTH, userData })
+      const assignment = writeConsumerAssignment({ assignedPartitions: BOTH, userData: Uint8Array.of(1) })
       const identity = { groupId: 'g', generationId, memberId, groupInstanceId: null }
       const request = { ...identity, protocolType: null, protocolName: null, assignments: [{ memberId, assignment }] }
       const synced = valueOf(await fixture.time.result(fixture.groups.sync(request, member.client)))
@@ -185,12 +185,14 @@ describe('a coordinator during a rollback', () => {
       expect(await position()).to.equal(3)
     })
 
-    it('removes one whose assignment cannot be changed', async () => {
+    it('removes one of Kafka Streams, whose assignment cannot be changed, and waits for its session timeout', async () => {
       const member = new ClassicTestMember(fixture, 'a')
-      await rejoin(member, [])
+      await rejoin(member, [], 'stream')
       replaceTopic()
-      expect(await rejoin(member, BOTH, Uint8Array.of(1))).to.deep.equal(['t', 'other'])
-      expect([await rejoin(member, BOTH), await countStale()]).to.deep.equal([UNKNOWN_MEMBER_ID, 0])
+      expect(await rejoin(member, BOTH, 'stream')).to.deep.equal(['t', 'other'])
+      expect([await rejoin(member, BOTH, 'stream'), await countStale()]).to.deep.equal([UNKNOWN_MEMBER_ID, 1])
+      await fixture.time.advance(10_000)
+      expect(await countStale()).to.equal(0)
     })
 
     it('removes one that only sends heartbeats for its rebalance timeout', async () => {
@@ -201,7 +203,9 @@ describe('a coordinator during a rollback', () => {
         expect(member.heartbeat()?.code).to.equal(REBALANCE_IN_PROGRESS)
         await fixture.time.advance(5_000)
       }
-      expect([member.heartbeat()?.code, await countStale()]).to.deep.equal([UNKNOWN_MEMBER_ID, 0])
+      expect(member.heartbeat()?.code).to.equal(UNKNOWN_MEMBER_ID)
+      await fixture.time.advance(10_000)
+      expect(await countStale()).to.equal(0)
     })
   })
 
