@@ -160,6 +160,7 @@ class ChangeList {
       case 'schemaPredecessor':
       case 'jobTopic':
       case 'letterTopic':
+      case 'losableTopic':
       case 'purgedExcluded':
       case 'missedMarker':
       case 'deletedPartition':

@@ -16,7 +16,6 @@ import {
 import { BatchBuilder, type NewRecord } from '../../lib/records/builder.ts'
 import type { CompressionCodec } from '../../lib/records/compression.ts'
 import { recordsIn } from '../../lib/records/record.ts'
-import { markLosable } from './losable-delivery.ts'
 import type { Delivery, TopicPartition } from '../types.ts'
 
 /** The estimated memory overhead per record (promise, closures, array slots). It counts toward `maxBufferedBytes`. */
@@ -224,17 +223,16 @@ export class ProducerBatch {
     return part
   }
 
-  /** Reports success for every record. `firstOffset` is -1 if unknown. See `markLosable` for `isLosable`. */
-  succeed(firstOffset: number, logAppendTimeMs: number, isLosable = false): void {
+  /** Reports success for every record. `firstOffset` is -1 if unknown. */
+  succeed(firstOffset: number, logAppendTimeMs: number): void {
     this.#group?.(this.#firstOfGroup, this.#count, { partition: this.partition, offset: firstOffset })
     this.#settle((waiter, index) => {
-      const delivery = {
+      waiter.resolve({
         topic: this.topic,
         partition: this.partition,
         offset: firstOffset < 0 ? -1 : firstOffset + index,
         timestamp: logAppendTimeMs >= 0 ? logAppendTimeMs : this.#timestamps[index]!
-      }
-      waiter.resolve(isLosable ? markLosable(delivery) : delivery)
+      })
     })
   }
 

@@ -90,6 +90,8 @@ export const FEATURE_LEVELS = {
   idleSummaries: 5,
   /** Every broker finds jobs by id or filter, and reads `PageKind.canceled`. */
   jobIds: 5,
+  /** Adds `TopicImage.hadLosableWrites`. */
+  losableWrites: 5,
   /** Every broker reads the summary of evicted producers in a snapshot. */
   producerEviction: 5,
   /** Adds deduplication.window.ms. Every replica indexes the ids of stamped batches. */
