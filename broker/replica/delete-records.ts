@@ -31,7 +31,7 @@ const HIGH_WATERMARK = -1
 /** With a retriable code, clients would report their own timeout instead of this reason. */
 const UNRECORDED = err(
   'POLICY_VIOLATION',
-  'the records may include unfinished jobs, and no controller has recorded their loss, or the latest tick of a schedule; ' +
+  'the records may include unfinished jobs or the latest job of a schedule, and no controller has recorded that; ' +
     'nothing was deleted',
   'retry once a controller is available'
 )
