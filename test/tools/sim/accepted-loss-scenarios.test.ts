@@ -358,9 +358,15 @@ describe('accepting a loss among transactions @slow', () => {
   const offsetOf = (value: string) => Number(value.slice(1))
   const CASES = [[3], [4], [5], [6], [8], [9], [11], [13], [8, 9], [4, 9]]
 
-  for (const knowsOutcomes of [true, false]) {
+  // After a checkpoint of the recovery point, the damage does not look like a torn write. A longer rest settles the
+  // logs, whose outcomes then survive a crash.
+  for (const [title, restMs, how, knowsOutcomes] of [
+    ['restores the markers that the log still knows', 15_000, 'stop', true],
+    ['restores the markers of a log that was settled before a crash', 130_000, 'kill', true],
+    ['aborts those of unknown outcome', 15_000, 'kill', false]
+  ] as const) {
     it(
-      knowsOutcomes ? 'restores the markers that the log still knows' : 'aborts those of unknown outcome',
+      title,
       scenario(async (fixture) => {
         const { accept, admin, expectEverywhere, losses, move, read, restart, world } = fixture
         const cases = CASES.map((offsets) => ({ offsets, topic: `t${offsets.join('_')}` }))
@@ -368,13 +374,8 @@ describe('accepting a loss among transactions @slow', () => {
           await admin.createTopic({ name: topic, assignment: [[1, 2]] })
           await play(fixture, topic, STEPS)
         }
-        // After a checkpoint of the recovery point, the damage does not look like a torn write. A longer rest would
-        // settle the logs, whose outcomes then survive a crash.
-        await world.sleep(15_000)
-        await restart(
-          (node) => node.id < 3 && cases.map(({ offsets, topic }) => corrupt(node, offsets, topic)),
-          knowsOutcomes ? 'stop' : 'kill'
-        )
+        await world.sleep(restMs)
+        await restart((node) => node.id < 3 && cases.map(({ offsets, topic }) => corrupt(node, offsets, topic)), how)
         const results = new Map<string, string[]>()
         const reduced: string[] = []
         for (const { offsets, topic } of cases) {
