@@ -175,7 +175,8 @@ export class GroupCoordinator {
         shard,
         ({ groups, staleMembers }) => {
           const fenced = staleMembers.beforeJoin(request)
-          return fenced ? Promise.resolve(joinErrorResponse(fenced, '')) : groups.join(request, client)
+          if (fenced) return Promise.resolve(joinErrorResponse(fenced, ''))
+          return groups.join(staleMembers.withoutMissingPartitions(request), client)
         },
         (error) => joinErrorResponse(error, request.memberId)
       )

@@ -311,9 +311,12 @@ export class GroupShard implements Shard<GroupRecord> {
     one: OffsetToCommit
   ): { readonly topicId: string | undefined; readonly error: Fault | undefined } {
     const live = topicByName(image, one.topic)
-    // An error would keep the member from revoking its partitions, or end its application.
-    if (request.hasPositionsByTopicId !== true && this.staleMembers.isStale(request, one.topic))
-      return { topicId: this.#keptForUndelete(image, one, live!.rollback!.replacedTopicId), error: undefined }
+    const replacedId = live?.rollback?.replacedTopicId
+    if (replacedId !== undefined && request.hasPositionsByTopicId !== true) {
+      // An error would keep the member from revoking its partitions, or end its application.
+      if (one.topicId === replacedId || this.staleMembers.isStale(request, one.topic))
+        return { topicId: this.#keptForUndelete(image, one, replacedId), error: undefined }
+    }
     const error = this.#commitGuard.checkCommit(request, live) ?? this.#checkOffset(image, request, one)
     if (error === undefined) return { topicId: live!.id, error }
     return { topicId: one.ignoresDeletion === true ? this.#keptForUndelete(image, one, one.topicId) : undefined, error }

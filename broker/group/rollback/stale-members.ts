@@ -9,6 +9,7 @@ import { fault, ok, type Fault, type Result } from '../../../src/lib/base/error-
 import { StringMap, StringSet } from '../../../src/lib/base/string-map.ts'
 import { topicByName, type MetadataImage, type TopicImage } from '../../../src/lib/metadata/image.ts'
 import { isRollbackPending } from '../../../src/lib/metadata/rollback.ts'
+import { checkPartitionExists } from '../../coordinator/partition-check.ts'
 import type { ShardContext } from '../../coordinator/shard.ts'
 import { ClassicGroup } from '../classic/classic-group.ts'
 import { ConsumerGroup } from '../consumer/consumer-group.ts'
@@ -17,7 +18,7 @@ import type { GroupRegistry } from '../group-registry.ts'
 import type { Group } from '../group.ts'
 import type { CommittedOffsets } from '../offsets/committed-offsets.ts'
 import type { ClassicJoinRequest, ClassicSyncResponse, MemberIdentity } from '../requests.ts'
-import { ownedTopics, withoutTopics } from './classic-partitions.ts'
+import { ownedTopics, withoutTopics, withOwned } from './classic-partitions.ts'
 
 const REJOIN = fault('REBALANCE_IN_PROGRESS', 'a topic of the group was rolled back', 'rejoin the group')
 const REMOVED = fault('UNKNOWN_MEMBER_ID', 'a topic of the group was rolled back', 'rejoin the group')
@@ -30,8 +31,8 @@ interface Mark {
   readonly sessionTimeoutMs: number
   /** When the member was told to rejoin, unless it has done so since. */
   askedMs?: number | undefined
-  /** How far it is with partitions that it kept while it rejoined. */
-  stage?: 'claimed' | 'withheld'
+  /** Whether it has rejoined, and whether it has then received an assignment without the topic. */
+  stage?: 'rejoined' | 'withheld'
   /** A client can keep fetching after its removal, so it counts as stale for as long as a silent one would. */
   removedMs?: number
 }
@@ -101,7 +102,10 @@ export class StaleMembers {
   /** Returns true if the member's position in the topic with this name is one in the replaced topic. */
   isStale({ groupId, memberId }: Member, topic: string): boolean {
     const image = this.#context.image()
-    const marks = this.#byTopic.get(topicByName(image, topic)?.id ?? '')?.groups.get(groupId)
+    const liveId = topicByName(image, topic)?.id ?? ''
+    // A request can see the image before the shard is told of the change.
+    this.update(image, [liveId])
+    const marks = this.#byTopic.get(liveId)?.groups.get(groupId)
     if (marks?.has(memberId) !== true) return false
     const group = this.#groups.get(groupId)
     const member = group instanceof ConsumerGroup ? group.members.get(memberId) : undefined
@@ -136,17 +140,27 @@ export class StaleMembers {
     return isOverdue ? this.#remove(member) : REJOIN
   }
 
-  /** An eager member has revoked everything before it joins. A cooperative one lists what it has kept. */
+  /** A join that lists no partition proves nothing before a sync without them: kafka-python keeps its positions. */
   beforeJoin(request: ClassicJoinRequest): Fault | undefined {
     if (this.#marksOf(request).every(({ mark }) => mark.removedMs !== undefined)) return undefined
-    this.unmark(request, ownedTopics(request))
+    const unproven = this.#marksOf(request).filter(({ mark }) => mark.stage !== 'withheld')
+    this.unmark(request, new Set([...ownedTopics(request), ...unproven.map(({ topic }) => topic)]))
     const marks = this.#marksOf(request)
     if (marks.some(({ mark }) => mark.stage === 'withheld')) return this.#remove(request)
-    for (const { mark } of marks) Object.assign(mark, { askedMs: undefined, stage: 'claimed' })
+    for (const { mark } of marks) Object.assign(mark, { askedMs: undefined, stage: 'rejoined' })
     return undefined
   }
 
-  /** Withholds the partitions from a member that has claimed them. It then revokes them and rejoins by itself. */
+  /** Drops a stale member's claims to partitions that the point lacks, on which Java's sticky assignor would throw. */
+  withoutMissingPartitions(request: ClassicJoinRequest): ClassicJoinRequest {
+    if (this.#marksOf(request).length === 0) return request
+    const image = this.#context.image()
+    const exists = (topic: string, partition: number) => checkPartitionExists(image, { topic, partition }) === undefined
+    const protocols = request.protocols.map((one) => ({ ...one, metadata: withOwned(one.metadata, exists) }))
+    return { ...request, protocols }
+  }
+
+  /** Withholds the partitions from a member that has rejoined, so that it discards its positions in them. */
   afterSync(member: Member, synced: Result<ClassicSyncResponse>): Result<ClassicSyncResponse> {
     const marks = this.#marksOf(member).filter(({ mark }) => mark.stage !== undefined)
     if (!synced.ok || marks.length === 0) return synced

@@ -8,7 +8,7 @@ import { StringMap } from '../../../src/lib/base/string-map.ts'
 import type { TopicPartition } from '../../../src/lib/base/topic-partition.ts'
 import { offsetCommit, offsetDelete, offsetFetch } from '../../../src/lib/kafka/messages/group-messages.ts'
 import { NO_UUID, type Received } from '../../../src/lib/kafka/schema.ts'
-import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
+import { topicByName, type MetadataImage } from '../../../src/lib/metadata/image.ts'
 import type { GroupCoordinator } from '../../group/group-coordinator.ts'
 import type { FetchedOffset } from '../../group/requests.ts'
 import { commitErrors, partitionError } from './commit-errors.ts'
@@ -49,7 +49,7 @@ export function offsetHandlers(deps: OffsetDependencies): readonly ApiHandler[] 
   const resets = new OffsetResets(groups)
   return [
     pacedHandler(offsetCommit, async (request, { client, version }, mapPaced) => {
-      const topics = await mapPaced(request.topics, (topic) => withName(deps.image(), topic, version))
+      const topics = await mapPaced(request.topics, (topic) => withCommitName(deps.image(), topic, version))
       const offsets = await mapPartitions(
         topics,
         ({ resolvedName, partitions }) => (resolvedName === undefined ? [] : partitions),
@@ -137,6 +137,17 @@ function withName<T extends OffsetRequestTopic>(
   version: number
 ): T & { readonly resolvedName: string | undefined } {
   return { resolvedName: nameOf(image, topic, version), ...topic }
+}
+
+/** Also resolves the id of a topic that a rollback has replaced. Java would retry UNKNOWN_TOPIC_ID for a minute. */
+function withCommitName<T extends OffsetRequestTopic>(
+  image: MetadataImage,
+  topic: T,
+  version: number
+): T & { readonly resolvedName: string | undefined } {
+  const name = version < TOPIC_IDS_FROM ? undefined : image.deletedTopics.get(topic.topicId)?.topic.name
+  const isReplaced = name !== undefined && topicByName(image, name)?.rollback?.replacedTopicId === topic.topicId
+  return isReplaced ? { resolvedName: name, ...topic } : withName(image, topic, version)
 }
 
 function nameOf(image: MetadataImage, { name, topicId }: OffsetRequestTopic, version: number): string | undefined {

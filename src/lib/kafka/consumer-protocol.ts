@@ -8,7 +8,7 @@ import { codecFor, startDecoding } from './message-codec.ts'
 import { PartsWriter } from './parts-writer.ts'
 import { bytes, int32, list, string, type Received, type Sent, type Shape } from './schema.ts'
 
-const LATEST = 3
+export const LATEST = 3
 
 const SUBSCRIPTION = {
   topics: list(string),

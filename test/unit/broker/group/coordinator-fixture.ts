@@ -310,12 +310,12 @@ export class CoordinatorFixture {
     return this.#image.topicIdByName.get(name)!
   }
 
-  apply(records: readonly MetadataRecord[]): void {
+  apply(records: readonly MetadataRecord[], tellsShards = true): void {
     const previous = this.#image
     const delta = new MetadataDelta(previous)
     for (const record of records) delta.replay(record)
     this.#image = delta.apply(previous.offset + records.length)
-    this.#runtime.metadataChanged(delta, previous, this.#image)
+    if (tellsShards) this.#runtime.metadataChanged(delta, previous, this.#image)
   }
 
   expectNoErrors(): void {

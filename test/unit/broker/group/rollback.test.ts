@@ -10,6 +10,7 @@ import { FEATURE_LEVELS } from '../../../../src/lib/base/features.ts'
 import { NODE } from '../../../../src/lib/base/principal.ts'
 import {
   readConsumerAssignment,
+  readConsumerSubscription,
   writeConsumerAssignment,
   writeConsumerSubscription
 } from '../../../../src/lib/kafka/consumer-protocol.ts'
@@ -58,15 +59,18 @@ describe('a coordinator during a rollback', () => {
     fixture.close()
   })
 
-  function replaceTopic(): void {
+  function replaceTopic(tellsShards = true): void {
     const { id: topicId, partitions } = fixture.image.topics.get(fixture.topicId('t'))!
     const times = { deletedOffset: 1, deletedMs: startedAtMs, expiresMs: Number.MAX_SAFE_INTEGER }
-    fixture.apply([
-      { kind: 'retainTopic', topicId, ...times, nextProducerId: 0, aclHash: '', discardedBy: [] },
-      { kind: 'topic', topicId: NEW_ID, name: 't' },
-      { kind: 'partition', topicId: NEW_ID, partition: 0, ...partitions[0]! },
-      { ...ROLLBACK, replacedTopicId, startedAtMs, isPending: true }
-    ])
+    fixture.apply(
+      [
+        { kind: 'retainTopic', topicId, ...times, nextProducerId: 0, aclHash: '', discardedBy: [] },
+        { kind: 'topic', topicId: NEW_ID, name: 't' },
+        { kind: 'partition', topicId: NEW_ID, partition: 0, ...partitions[0]! },
+        { ...ROLLBACK, replacedTopicId, startedAtMs, isPending: true }
+      ],
+      tellsShards
+    )
   }
   const finish = () => fixture.apply([{ ...ROLLBACK, replacedTopicId, startedAtMs, isPending: false }])
   const install = (...entries: TopicGroupEntry[]) =>
@@ -149,10 +153,31 @@ describe('a coordinator during a rollback', () => {
       await fixture.failOver()
       const codes = [members[1]!.heartbeat()?.code, members[1]!.heartbeat()?.code]
       expect([codes, await countStale()]).to.deep.equal([[REBALANCE_IN_PROGRESS, REBALANCE_IN_PROGRESS], 3])
+      await members[1]!.send()
+      valueOf(await members[1]!.sync())
       expect((await members[1]!.send()).fault).to.equal(undefined)
       expect([members[1]!.heartbeat(), await countStale()]).to.deep.equal([undefined, 2])
       await fixture.time.advance(10_001)
       expect(await countStale()).to.equal(0)
+    })
+
+    it('withholds the topic once from an eager one too, which can keep its position in a partition that it gets back', async () => {
+      const member = new ClassicTestMember(fixture, 'a')
+      await rejoin(member, [])
+      replaceTopic()
+      expect(await rejoin(member, [])).to.deep.equal(['other'])
+      expect([member.heartbeat()?.code, await countStale()]).to.deep.equal([REBALANCE_IN_PROGRESS, 1])
+      expect(await rejoin(member, [])).to.deep.equal(['t', 'other'])
+      expect([member.heartbeat(), await countStale()]).to.deep.equal([undefined, 0])
+    })
+
+    it('hides from the leader the claims to partitions that the point lacks', async () => {
+      const member = new ClassicTestMember(fixture, 'a')
+      await rejoin(member, [])
+      replaceTopic()
+      const { members } = await fixture.time.result(member.join(owning([{ topic: 't', partitions: [0, 1] }], 'sticky')))
+      const { ownedPartitions } = valueOf(readConsumerSubscription(members[0]!.metadata))
+      expect(ownedPartitions).to.deep.equal([{ topic: 't', partitions: [0] }])
     })
 
     it('lets a cooperative one revoke only the topic, and commit everything first', async () => {
@@ -175,12 +200,13 @@ describe('a coordinator during a rollback', () => {
       await rejoin(member, [])
       replaceTopic()
       valueOf(await fixture.groups.withTopicGroups(0, (groups) => groups.install(NEW_ID, [offsetEntry(3)], true)))
-      await rejoin(member, [])
+      const revoke = async () => [await rejoin(member, []), await rejoin(member, [])]
+      await revoke()
       const commitAt = async (offset: number) => [commitCodeOf(await member.commit(offset)), await countStale()]
       expect(await commitAt(3)).to.deep.equal([0, 0])
       expect(await commitAt(9)).to.deep.equal([ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, 1])
       expect(await commitAt(9)).to.deep.equal([0, 1])
-      await rejoin(member, [])
+      await revoke()
       expect(await commitAt(9)).to.deep.equal([ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, 0])
       expect(await position()).to.equal(3)
     })
@@ -225,6 +251,26 @@ describe('a coordinator during a rollback', () => {
     expect([kafka.partitions(), await countStale()]).to.deep.equal([[0], 0])
     finish()
     expect([await position(), await position('other')]).to.deep.equal([-1, 9])
+  })
+
+  it('treats a member as stale as soon as the image has the rollback, before the shard is told', async () => {
+    const kafka = new TestMember(fixture, 'kafka')
+    valueOf(await kafka.join())
+    replaceTopic(false)
+    expect(await commit(kafka)).to.equal(0)
+  })
+
+  it('stores an offset that names the replaced topic by id for that topic, because Java would retry an error', async () => {
+    const kafka = new TestMember(fixture, 'kafka')
+    valueOf(await kafka.join())
+    replaceTopic()
+    await install(offsetEntry(3))
+    await settleMembers([kafka])
+    finish()
+    const request = requestOf(kafka.id, kafka.epoch, 't')
+    const offsets = [{ ...request.offsets[0]!, topicId: replacedTopicId }]
+    expect([commitCodeOf(await fixture.groups.commit({ ...request, offsets })), await position()]).to.deep.equal([0, 3])
+    expect((await read(replacedTopicId)).map(({ offset }) => offset?.offset)).to.deep.equal([9])
   })
 
   describe('and after it', () => {
