@@ -3,7 +3,7 @@
 import { DiskError, type Logger, type Metrics, type Timers } from '../../src/lib/ports.ts'
 import type { BatchRange, RangeRequest } from './segment/batch-range.ts'
 import { baseOffset, batchBytes, maxTimestamp, recordCount } from '../../src/lib/records/batch.ts'
-import { walkRecordsIn } from '../../src/lib/records/record.ts'
+import { walkOffsetsIn } from '../../src/lib/records/record.ts'
 import { CorruptRangeError, type KnownEpochs } from './segment/corruption.ts'
 import type { TimestampOffset } from './segment/index-file.ts'
 import type { LogState } from './log-state.ts'
@@ -185,7 +185,7 @@ export function largestTimestampIn(bytes: Uint8Array, fromOffset: number): numbe
     if (recordCount(bytes, at) === 0) continue
     if (baseOffset(bytes, at) >= fromOffset) largest = Math.max(largest, maxTimestamp(bytes, at))
     else {
-      for (const { offset, timestamp } of walkRecordsIn(bytes.subarray(at, at + batchBytes(bytes, at)))) {
+      for (const { offset, timestamp } of walkOffsetsIn(bytes.subarray(at, at + batchBytes(bytes, at)))) {
         if (offset >= fromOffset) largest = Math.max(largest, timestamp)
       }
     }

@@ -57,7 +57,10 @@ function validate([batch, limits, allowance]: Parameters<ValidateBatch>) {
 
 /** Recompresses a batch on the caller's event loop instead of in a worker thread. */
 export const recompressInline: RecompressBatch = (batch, codec, level) =>
-  Promise.resolve(recompressBatch(batch, codecByName(codec)!, level))
+  // Callers expect a rejection for a corrupt batch, not an exception.
+  new Promise((resolve) => {
+    resolve(recompressBatch(batch, codecByName(codec)!, level))
+  })
 
 serveThread(import.meta.url, () => ({
   validate,

@@ -24,8 +24,9 @@ import {
   type RecordFilter
 } from '../../../src/lib/records/filter-batch.ts'
 import { isLossPadding } from '../../../src/lib/records/padding.ts'
-import { markerAt } from '../../../src/lib/records/record.ts'
+import { catchUnreadable, markerAt } from '../../../src/lib/records/record.ts'
 import type { RecordKeyWalker } from '../../../src/lib/records/record-key-walker.ts'
+import { UnreadableBatchError } from '../../../src/lib/records/unreadable-batch.ts'
 import type { AbortedTransaction } from '../../../src/lib/storage/aborted-index.ts'
 import type { EvictedRange } from '../../../src/lib/storage/producer-snapshot.ts'
 import type { RemovedRecords } from '../cleanup/hold.ts'
@@ -72,6 +73,11 @@ export interface CompactionPass {
    * batch of that transaction. A producer has no entry if it has written no transactional batch since its last marker.
    */
   readonly keepsTransaction: Map<number, boolean>
+  /**
+   * The base offset of the first unreadable batch. It stays whole, because other decoders can read it. No later
+   * tombstone is purged, because it may apply to a key in that batch.
+   */
+  unreadableOffset?: number
 }
 
 export class BatchRetention implements RecordFilter {
@@ -146,7 +152,11 @@ export class BatchRetention implements RecordFilter {
     }
     if (baseOffset(bytes, at) >= this.#pass.mapEnd) return wholeBatch(bytes, at)
     this.#chooseHorizon(bytes, at, false)
-    return recordCount(bytes, at) === 0 ? undefined : filterBatch(bytes, at, this)
+    if (recordCount(bytes, at) === 0) return undefined
+    const filtered = catchUnreadable(() => filterBatch(bytes, at, this))
+    if (!(filtered instanceof UnreadableBatchError)) return filtered
+    this.#pass.unreadableOffset ??= filtered.firstOffset
+    return wholeBatch(bytes, at)
   }
 
   /**
@@ -182,7 +192,7 @@ export class BatchRetention implements RecordFilter {
     if (offset >= this.#pass.mapEnd) return true
     if (keyLength < 0 || offset < this.#pass.map.get(bytes, keyFrom, keyLength)) return this.#remove(offset)
     if (hasValue || !this.#canPurge) return true
-    if (offset >= this.#rules.purgeLimit) return true
+    if (offset >= this.#rules.purgeLimit || this.#pass.unreadableOffset !== undefined) return true
     this.purgedOffset = offset + 1
     return this.#remove(offset)
   }

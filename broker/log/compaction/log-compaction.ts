@@ -426,7 +426,15 @@ export class LogCompaction {
       },
       signal
     )
-    const { abortMarkers, purgedOffset, removed, removedCommitted } = await this.#track(rewriting)
+    const { abortMarkers, purgedOffset, removed, removedCommitted, unreadableOffset } = await this.#track(rewriting)
+    if (unreadableOffset !== undefined) {
+      const { logger, partition, topic } = this.#deps
+      logger.warn('compaction keeps an unreadable batch and all later tombstones', {
+        topic,
+        partition,
+        offset: unreadableOffset
+      })
+    }
     assert(purgedOffset <= endOffset, () => `compaction must not purge beyond offset ${endOffset}: ${purgedOffset}`)
     const cleanup = this.#log.cleanup()
     const neededEnd = Math.max(passEnd, endOffset)

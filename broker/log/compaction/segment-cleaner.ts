@@ -8,6 +8,8 @@ import { WeirError } from '../../../src/lib/base/error-code.ts'
 import { DiskError, type Clock, type Disk, type Random, type Timers } from '../../../src/lib/ports.ts'
 import { isControl, lastOffset } from '../../../src/lib/records/batch.ts'
 import { RecordKeyWalker } from '../../../src/lib/records/record-key-walker.ts'
+import { catchUnreadable } from '../../../src/lib/records/record.ts'
+import { UnreadableBatchError } from '../../../src/lib/records/unreadable-batch.ts'
 import { LOG_SUFFIX, offsetFileName } from '../../../src/lib/storage/file-names.ts'
 import type { AbortedTransaction } from '../../../src/lib/storage/aborted-index.ts'
 import type { EpochStart } from '../../../src/lib/storage/checkpoint-format.ts'
@@ -62,6 +64,8 @@ export interface RewriteResult {
   readonly abortMarkers: ReadonlySet<number>
   readonly removed: readonly RemovedRecords[]
   readonly removedCommitted: readonly RemovedRecords[]
+  /** See `CompactionPass.unreadableOffset`. Set only if that batch is in the new segment. */
+  readonly unreadableOffset?: number | undefined
 }
 
 /** Performs the file I/O of a compaction pass. Methods reject with DiskError, or with the abort reason of `signal`. */
@@ -116,7 +120,9 @@ export class SegmentCleaner implements SegmentCleaning {
 
   async rewrite(request: RewriteRequest, signal: AbortSignal): Promise<RewriteResult> {
     assert(this.#pass !== undefined, 'readKeys must be called before rewrite')
-    const retention = new BatchRetention(this.#pass, request)
+    const pass = this.#pass
+    const hadUnreadable = pass.unreadableOffset !== undefined
+    const retention = new BatchRetention(pass, request)
     const throttle = new IoThrottle(this.#ports, request.ioBytesPerSecond, signal)
     const cleaned = await CleanedSegment.create(this.#ports.disk, request)
     try {
@@ -138,14 +144,15 @@ export class SegmentCleaner implements SegmentCleaning {
       throw error
     }
     const { abortMarkers, purgedOffset, removed, removedCommitted } = retention
-    return { purgedOffset, abortMarkers, removed, removedCommitted }
+    const unreadableOffset = hadUnreadable ? undefined : pass.unreadableOffset
+    return { purgedOffset, abortMarkers, removed, removedCommitted, unreadableOffset }
   }
 
   end(): void {
     this.#pass = undefined
   }
 
-  /** Scans the batches of a segment. Rejects with EBADMSG if a batch is corrupt or its records cannot be decoded. */
+  /** Scans the batches of a segment. Rejects with EBADMSG if a batch is corrupt, or `on` fails to decode it. */
   async #scan(request: KeysRequest | RewriteRequest, segmentBase: number, on: ScanRequest): Promise<void> {
     const { dir, endOffset, listsGaps, logStartOffset, segments } = request
     const path = `${dir}/${offsetFileName(segmentBase, LOG_SUFFIX)}`
@@ -177,7 +184,8 @@ export class SegmentCleaner implements SegmentCleaning {
 /** Adds the keys of a batch to `map`. If the map fills up, returns the offset of the first record that did not fit. */
 function addKeys(map: OffsetMap, bytes: Uint8Array, at: number, firstOffset: number): number | undefined {
   if (lastOffset(bytes, at) < firstOffset) return undefined
-  const walk = new RecordKeyWalker(bytes, at)
+  const walk = catchUnreadable(() => new RecordKeyWalker(bytes, at))
+  if (walk instanceof UnreadableBatchError) return undefined
   while (walk.next()) {
     const { keyFrom, keyLength, offset } = walk
     if (keyLength >= 0 && offset >= firstOffset && !map.set(walk.bytes, keyFrom, keyLength, offset)) return offset

@@ -3,7 +3,8 @@
 import { WeirError } from '../../../src/lib/base/error-code.ts'
 import { isError } from '../../../src/lib/base/realms.ts'
 import { batchBytes, maxTimestamp } from '../../../src/lib/records/batch.ts'
-import { RecordWalker } from '../../../src/lib/records/record.ts'
+import { catchUnreadable, RecordWalker } from '../../../src/lib/records/record.ts'
+import { UnreadableBatchError } from '../../../src/lib/records/unreadable-batch.ts'
 import type { TimestampOffset } from './index-file.ts'
 
 /** The maximum uncompressed size of a batch that is searched on the event loop. */
@@ -40,8 +41,14 @@ export function firstRecordSince(
 ): TimestampOffset | undefined {
   for (let at = 0; at < bytes.length; at += batchBytes(bytes, at)) {
     if (maxTimestamp(bytes, at) < timestamp) continue
+    const record = catchUnreadable(() => new RecordWalker(bytes, at, maxBytes))
+    if (record instanceof UnreadableBatchError) {
+      if (record.lastOffset < fromOffset) continue
+      // Any of its records may match, and the caller may be able to read them.
+      return { offset: Math.max(record.firstOffset, fromOffset), timestamp: maxTimestamp(bytes, at) }
+    }
     // As in Kafka, a transaction marker can match. It often has the largest timestamp of its segment.
-    for (const record = new RecordWalker(bytes, at, maxBytes); record.next(); ) {
+    while (record.next()) {
       if (record.timestamp >= timestamp && record.offset >= fromOffset) {
         return { offset: record.offset, timestamp: record.timestamp }
       }

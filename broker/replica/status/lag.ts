@@ -3,7 +3,7 @@
 import { yieldToEventLoop } from '../../../src/lib/base/async.ts'
 import { err, ok, WeirError, type Result } from '../../../src/lib/base/error-code.ts'
 import type { Timers } from '../../../src/lib/ports.ts'
-import { walkRecordsIn } from '../../../src/lib/records/record.ts'
+import { walkOffsetsIn } from '../../../src/lib/records/record.ts'
 import type { Partition } from '../partition.ts'
 import { checkNotAborted } from '../fetch/read-pacer.ts'
 import { unlessBucketFails } from './optional-read.ts'
@@ -85,7 +85,7 @@ async function firstRecord(
       : readNext())
     if (read === undefined) return { offset, timestamp: -1 }
     const { bytes, nextOffset } = read
-    for (const record of walkRecordsIn(bytes)) if (record.offset >= offset) return record
+    for (const record of walkOffsetsIn(bytes)) if (record.offset >= offset) return record
     if (nextOffset <= offset) return undefined
     next = nextOffset
   }

@@ -3,8 +3,9 @@
 
 import { weirError, WeirError } from '../../lib/base/error-code.ts'
 import { Fifo } from '../../lib/base/fifo.ts'
+import { emitWarning } from '../../lib/os/warning.ts'
 import { checkFrame, batchBytes, isControl } from '../../lib/records/batch.ts'
-import { batchesIn, RecordWalker } from '../../lib/records/record.ts'
+import { batchesIn, catchUnreadable, RecordWalker } from '../../lib/records/record.ts'
 import type { FetchedPartition } from './fetched-partition.ts'
 import { FetchedRecord } from './fetched-record.ts'
 import type { FetchSource } from './consumer-fetcher.ts'
@@ -109,7 +110,7 @@ export class ChunkQueue {
   #decode(chunk: FetchedChunk): RecordWalker | undefined {
     const { partition } = chunk
     try {
-      this.#records ??= new ChunkRecords(chunk.bytes, this.#raw)
+      this.#records ??= new ChunkRecords(chunk, this.#raw)
       const next = this.#records.next()
       if (next !== undefined) return next
     } catch (error) {
@@ -140,11 +141,13 @@ export class ChunkQueue {
 /** Iterates over the records of consecutive batches. */
 class ChunkRecords {
   readonly #bytes: Uint8Array
+  readonly #partition: FetchedPartition
   readonly #raw: boolean
   readonly #batches: Iterator<number, void>
   #current: RecordWalker | undefined
 
-  constructor(bytes: Uint8Array, raw: boolean) {
+  constructor({ bytes, partition }: FetchedChunk, raw: boolean) {
+    this.#partition = partition
     this.#bytes = bytes
     this.#raw = raw
     this.#batches = batchesIn(bytes)
@@ -164,6 +167,12 @@ class ChunkRecords {
     const bytes = this.#bytes
     const problem = checkFrame(bytes, at, at + batchBytes(bytes, at))
     if (problem !== undefined) throw weirError('CORRUPT_MESSAGE', `a fetched batch is corrupt: ${problem}`)
-    return this.#raw || !isControl(bytes, at) ? new RecordWalker(bytes, at) : undefined
+    if (!this.#raw && isControl(bytes, at)) return undefined
+    const walker = catchUnreadable(() => new RecordWalker(bytes, at))
+    if (walker instanceof RecordWalker) return walker
+    const { partition, position, topic, until } = this.#partition
+    if (walker.lastOffset >= position && walker.firstOffset < until)
+      emitWarning('WEIR_BATCH_SKIPPED', walker.describeSkip(topic, partition))
+    return undefined
   }
 }

@@ -3,7 +3,7 @@
 
 import { weirError } from '../../lib/base/error-code.ts'
 import * as batch from '../../lib/records/batch.ts'
-import { markerAt, RecordWalker, type StoredRecord } from '../../lib/records/record.ts'
+import { catchUnreadable, markerAt, RecordWalker, type StoredRecord } from '../../lib/records/record.ts'
 import type { FetchResult, Isolation } from '../../lib/rpc/messages.ts'
 import { errorOf } from '../../lib/rpc/status-codec.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
@@ -19,7 +19,7 @@ import { checkedSearchOptions, searchLimits, type SearchLimits } from './search-
 import { resolveRanges } from './search-ranges.ts'
 import { SearchSession } from './search-session.ts'
 import type { FoundRecord, SearchOptions, SearchResult } from './search-types.ts'
-import { orderWarnings, transactionWarnings, unmergedWarnings } from './search-warnings.ts'
+import { orderWarnings, transactionWarnings, unmergedWarnings, unreadableWarnings } from './search-warnings.ts'
 import { withOutcomes } from './transaction-outcomes.ts'
 
 /** The number of partitions whose first fetch shares one request. */
@@ -56,6 +56,7 @@ export async function searchRecords(cluster: ClusterClient, given: SearchOptions
       ...transactionWarnings(session.topic, hidden),
       ...(checksOrder ? await orderWarnings(session, remaining, -cutoff) : []),
       ...(records.length > 0 ? unmergedWarnings(session.topic, unmerged) : []),
+      ...unreadableWarnings(search.skipped),
       ...(filter?.warnings ?? [])
     ]
     return {
@@ -91,6 +92,8 @@ class RecordSearch {
   readonly page: ResultPage
   readonly scans = new Map<number, PartitionScan>()
   scannedBytes = 0
+  /** The unreadable batches. */
+  skipped: { readonly first: string; count: number } | undefined
   readonly #plan: SearchPlan
   readonly #merge: PartitionMerge
   readonly #isBackward: boolean
@@ -215,7 +218,13 @@ class RecordSearch {
     const size = batch.batchBytes(bytes, at)
     const problem = batch.checkFrame(bytes, at, at + size)
     if (problem !== undefined) throw weirError('CORRUPT_MESSAGE', `a fetched batch is corrupt: ${problem}`)
-    const walker = new RecordWalker(bytes, at)
+    const walker = catchUnreadable(() => new RecordWalker(bytes, at))
+    if (!(walker instanceof RecordWalker)) {
+      this.skipped ??= { first: walker.describeSkip(session.topic, scan.partition), count: 0 }
+      this.skipped.count++
+      this.scannedBytes += size
+      return true
+    }
     const content = batch.codecOf(bytes, at) === 0 ? bytes.subarray(at, at + size) : walker.bytes
     this.scannedBytes += content.length
     const isControl = batch.isControl(bytes, at)

@@ -1,5 +1,5 @@
-// Explains why a page lacks records: they follow an open transaction, their timestamps are out of order, or a limit
-// stopped the search before it read their partition.
+// Explains why a page lacks records: they follow an open transaction, their timestamps are out of order, a batch is
+// unreadable, or a limit stopped the search before it read their partition.
 
 import { countText } from '../../lib/base/quantities.ts'
 import { resolvePositions } from '../consumer/offset-lookup.ts'
@@ -30,6 +30,15 @@ export function unmergedWarnings(topic: string, unread: readonly OffsetRange[]):
     `the search reached its time or size limit before it read ${countText(unread.length, 'partition')} of ${topic}, ` +
     'so their records may be listed out of timestamp order'
   return [{ code: 'timestamp-order', message }]
+}
+
+/** `first` describes the first of the `count` batches that the search has skipped. */
+export function unreadableWarnings(
+  skipped: { readonly first: string; readonly count: number } | undefined
+): SearchWarning[] {
+  if (skipped === undefined) return []
+  const more = skipped.count > 1 ? `, and other such batches (${skipped.count} in all)` : ''
+  return [{ code: 'unreadable-batch', message: skipped.first + more }]
 }
 
 /** Asks the leaders whether the ranges that a newest-first page left out have records after its end, `pageEndMs`. */

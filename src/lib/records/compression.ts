@@ -9,6 +9,7 @@ import { lz4ContentSize } from './lz4-frame.ts'
 import { gzipIntoScratch } from './scratch/gzip.ts'
 import { lz4IntoScratch } from './scratch/lz4.ts'
 import { frameSnappy, snappyBlocks, snappyContentSize } from './snappy-framing.ts'
+import { CorruptFrameError } from './zstd-decoder.ts'
 import { zstdFrames } from './zstd-frame.ts'
 
 export type CodecName = 'none' | 'gzip' | 'snappy' | 'lz4' | 'zstd'
@@ -135,7 +136,8 @@ function decompressZstd(bytes: Uint8Array, maxBytes: number, forJava: boolean | 
     if (exact && maxContentBytes > remaining) throw tooLarge('zstd', maxBytes)
     const part = zstdLibrary().decoder.decode(bytes.subarray(from, to), Math.min(maxContentBytes, remaining))
     if (part === undefined) {
-      throw exact ? new Error('zstd frame expands beyond its declared content size') : tooLarge('zstd', maxBytes)
+      if (maxContentBytes > remaining) throw tooLarge('zstd', maxBytes)
+      throw new CorruptFrameError(`zstd frame expands beyond ${exact ? 'its declared content size' : 'its blocks'}`)
     }
     parts.push(canShare && frames.length === 1 ? part : new Uint8Array(part))
     remaining -= part.length

@@ -108,6 +108,14 @@ export class RecordCursor {
     return length
   }
 
+  skipHeaders(count: number): void {
+    if (count < 0) this.fail(`invalid header count ${count}`)
+    for (let index = 0; index < count && this.fault === undefined; index++) {
+      this.skipBytes('a header key', false)
+      this.skipBytes('a header value', true)
+    }
+  }
+
   /** Reads a length-prefixed field and returns a view of its bytes, or null. */
   nullableBytes(what: string): Uint8Array | null {
     const length = this.skipBytes(what, true)

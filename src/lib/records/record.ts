@@ -9,6 +9,8 @@ import { decodeHeaderKey } from './header-key.ts'
 import { RecordCursor } from './record-cursor.ts'
 import type { RecordHeader } from './record-writer.ts'
 import { addTimes, clampTime, type ExactTime } from './timestamp.ts'
+import { findRecordDefect, LENIENT_BYTES_MAX, UnreadableBatchError } from './unreadable-batch.ts'
+import { CorruptFrameError } from './zstd-decoder.ts'
 
 export interface StoredRecord {
   readonly offset: number
@@ -53,13 +55,28 @@ export function* recordsIn(bytes: Uint8Array): Generator<StoredRecord, void, und
 
 /**
  * Like `recordsIn`, but allocates nothing per record or header, which suits searches. Each yielded value is valid only
- * until the next one is requested.
+ * until the next one is requested. It omits unreadable batches, so use it only to find records that brokers wrote.
  */
-export function* walkRecordsIn(bytes: Uint8Array): Generator<RecordWalker, void, undefined> {
+export function* walkReadableIn(bytes: Uint8Array): Generator<RecordWalker, void, undefined> {
   for (const at of batchesIn(bytes)) {
     if (batch.isControl(bytes, at)) continue
-    const walker = new RecordWalker(bytes, at)
-    while (walker.next()) yield walker
+    const walker = catchUnreadable(() => new RecordWalker(bytes, at))
+    if (walker instanceof RecordWalker) while (walker.next()) yield walker
+  }
+}
+
+/** Like `walkReadableIn`, but also yields each offset of an unreadable batch, with the batch's largest timestamp. */
+export function* walkOffsetsIn(
+  bytes: Uint8Array
+): Generator<Pick<StoredRecord, 'offset' | 'timestamp'>, void, undefined> {
+  for (const at of batchesIn(bytes)) {
+    if (batch.isControl(bytes, at)) continue
+    const walker = catchUnreadable(() => new RecordWalker(bytes, at))
+    if (walker instanceof RecordWalker) while (walker.next()) yield walker
+    else {
+      const timestamp = batch.maxTimestamp(bytes, at)
+      for (let offset = walker.firstOffset; offset <= walker.lastOffset; offset++) yield { offset, timestamp }
+    }
   }
 }
 
@@ -162,7 +179,7 @@ export class RecordWalker {
     this.headerCount = cursor.varint()
     this.headersStart = cursor.at
     this.#headers = undefined
-    skipHeaders(cursor, this.headerCount)
+    cursor.skipHeaders(this.headerCount)
     if (cursor.fault === undefined && cursor.at !== end) cursor.fail('the record length does not match its fields')
     if (cursor.fault !== undefined) {
       throw corruptBatch(this.#at, `record ${this.#index} of ${this.#count}: ${cursor.fault}`)
@@ -184,14 +201,6 @@ export class RecordWalker {
   }
 }
 
-function skipHeaders(cursor: RecordCursor, count: number): void {
-  if (count < 0) cursor.fail(`invalid header count ${count}`)
-  for (let index = 0; index < count && cursor.fault === undefined; index++) {
-    cursor.skipBytes('a header key', false)
-    cursor.skipBytes('a header value', true)
-  }
-}
-
 /** Decodes the `count` headers at `at`, which a `RecordWalker` must already have validated. */
 export function readHeaders(bytes: Uint8Array, at: number, count: number): readonly RecordHeader[] {
   if (count === 0) return NO_HEADERS
@@ -207,7 +216,8 @@ export function readHeaders(bytes: Uint8Array, at: number, count: number): reado
 
 /**
  * Returns a cursor positioned before the first record of the batch at `at`. Throws WeirError if the records cannot be
- * decompressed. The error's cause is a RangeError if they expand to more than `maxBytes`.
+ * decompressed. The error's cause is a RangeError if they expand to more than `maxBytes`. An UnreadableBatchError is
+ * always thrown here, so that no record of such a batch is ever read.
  */
 export function cursorOver(bytes: Uint8Array, at: number, maxBytes = STORED_BATCH_BYTES_MAX): RecordCursor {
   const from = at + batch.BATCH_HEADER_BYTES
@@ -220,11 +230,43 @@ export function cursorOver(bytes: Uint8Array, at: number, maxBytes = STORED_BATC
     )
   }
   if (codec.id === 0) return new RecordCursor(bytes, from, end)
+  let records: Uint8Array
   try {
-    const records = codec.decompress(bytes.subarray(from, end), maxBytes)
-    return new RecordCursor(records, 0, records.length)
+    records = codec.decompress(bytes.subarray(from, end), maxBytes)
   } catch (error) {
+    if (error instanceof CorruptFrameError) throw corruptZstd(bytes, at, error.message)
     throw corruptBatch(at, `${codec.name}: ${(error as Error).message}`, error)
+  }
+  const mayBeUnchecked = codec.name === 'zstd' && records.length <= LENIENT_BYTES_MAX
+  const defect = mayBeUnchecked ? findRecordDefect(bytes, at, records) : undefined
+  if (defect !== undefined) throw corruptZstd(bytes, at, defect)
+  return new RecordCursor(records, 0, records.length)
+}
+
+/** A batch that was damaged after it was produced must be repaired or fetched again, and never skipped. */
+function corruptZstd(bytes: Uint8Array, at: number, problem: string): WeirError {
+  const isAsProduced = !batch.isControl(bytes, at) && batch.checkFrame(bytes, at, bytes.length) === undefined
+  return isAsProduced ? new UnreadableBatchError(bytes, at, problem) : corruptBatch(at, `zstd: ${problem}`)
+}
+
+/** Returns what `read` returns, or the UnreadableBatchError that it throws. */
+export function catchUnreadable<T>(read: () => T): T | UnreadableBatchError {
+  try {
+    return read()
+  } catch (error) {
+    if (error instanceof UnreadableBatchError) return error
+    throw error
+  }
+}
+
+/** For callers that decompress in a worker thread, whose errors lose their class. It decompresses the batch again. */
+export function isUnreadable(bytes: Uint8Array): boolean {
+  if (codecById(batch.codecOf(bytes))?.name !== 'zstd') return false
+  try {
+    cursorOver(bytes, 0, LENIENT_BYTES_MAX)
+    return false
+  } catch (error) {
+    return error instanceof UnreadableBatchError
   }
 }
 

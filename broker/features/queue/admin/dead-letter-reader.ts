@@ -3,7 +3,7 @@
 import { errFrom, ok, WeirError, type Result } from '../../../../src/lib/base/error-code.ts'
 import type { MetadataImage } from '../../../../src/lib/metadata/image.ts'
 import { topicByAnyId } from '../../../../src/lib/metadata/rollback.ts'
-import { walkRecordsIn } from '../../../../src/lib/records/record.ts'
+import { walkReadableIn } from '../../../../src/lib/records/record.ts'
 import { methods } from '../../../../src/lib/rpc/protos.ts'
 import { faultOf } from '../../../../src/lib/rpc/status-codec.ts'
 import type { BrokerCaller, BrokerCalls } from '../../../cluster/broker-calls.ts'
@@ -73,7 +73,7 @@ export async function readDeadLetters(
     const error = faultOf(status)
     if (error !== undefined) return errFrom(error)
     const letters: DeadLetter[] = []
-    for (const record of walkRecordsIn(batches)) {
+    for (const record of walkReadableIn(batches)) {
       if (record.offset < offset) continue
       if (record.offset >= endOffset) break
       if (letters.length === LINK_ITEMS_MAX) return ok({ letters, nextOffset: record.offset, expiredOffsets: 0 })

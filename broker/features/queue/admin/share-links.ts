@@ -4,7 +4,7 @@ import { withTimeout, yieldToEventLoop } from '../../../../src/lib/base/async.ts
 import { valueOf, WeirError, weirError, type Fault } from '../../../../src/lib/base/error-code.ts'
 import { NODE } from '../../../../src/lib/base/principal.ts'
 import { unary, type NodeClock, type Handler, type Timers } from '../../../../src/lib/ports.ts'
-import { walkRecordsIn } from '../../../../src/lib/records/record.ts'
+import { walkOffsetsIn } from '../../../../src/lib/records/record.ts'
 import type { InspectedShare, RequeuedShare, RequeueResult, ShareInspection } from '../../../../src/lib/rpc/messages.ts'
 import { methods } from '../../../../src/lib/rpc/protos.ts'
 import { okStatus, statusOf } from '../../../../src/lib/rpc/status-codec.ts'
@@ -190,7 +190,7 @@ async function findRecords(
       const present = new Set<number>()
       const wanted = new Set(offsets.slice(exists.length).filter((one) => one < read.nextOffset))
       for (const part of read.parts) {
-        for (const record of walkRecordsIn(part)) if (wanted.has(record.offset)) present.add(record.offset)
+        for (const record of walkOffsetsIn(part)) if (wanted.has(record.offset)) present.add(record.offset)
       }
       for (const one of wanted) exists.push(present.has(one) || copied.has(one))
       await yieldToEventLoop(deps.timers)

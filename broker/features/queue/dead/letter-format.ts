@@ -25,7 +25,7 @@ export type LetterHeaders = Partial<Record<(typeof INDEXED)[number], string>>
  * - split: the value lists the offsets of earlier records, whose values together form a batch with the record.
  * - any other: why the letter has no copy.
  */
-export type ContentState = 'copied' | 'split' | 'disabled' | 'deleted' | 'restricted' | 'too-large'
+export type ContentState = 'copied' | 'split' | 'disabled' | 'deleted' | 'restricted' | 'too-large' | 'unreadable'
 
 export interface Content {
   readonly key: Uint8Array | null

@@ -8,7 +8,7 @@ import { yieldToEventLoop } from '../../../../src/lib/base/async.ts'
 import { ErrorCode, fault, WeirError, type Fault } from '../../../../src/lib/base/error-code.ts'
 import type { NodeClock, Timers } from '../../../../src/lib/ports.ts'
 import { baseOffset, batchBytes, isControl, lastOffset } from '../../../../src/lib/records/batch.ts'
-import { RecordWalker } from '../../../../src/lib/records/record.ts'
+import { isUnreadable, RecordWalker } from '../../../../src/lib/records/record.ts'
 import type { FetchOutcome } from '../../../replica/fetch/partition-read.ts'
 import { isKnownJob } from '../record-runs.ts'
 import type { DeadRange } from '../record-states.ts'
@@ -55,6 +55,7 @@ const SOURCE_BYTES_MAX = 4 * 1024 * 1024
 /** A compressed batch can have millions of records. */
 const RECORDS_PER_TICK = 20_000
 const DELETED = { content: NO_CONTENT, state: 'deleted', timestamp: -1 } as const
+const UNREADABLE = { ...DELETED, state: 'unreadable' } as const
 
 /** One pass over the dead records. */
 export class DeadLetterWriter {
@@ -115,7 +116,8 @@ export class DeadLetterWriter {
     let index = from
     while ((dead[index]?.offset ?? Infinity) <= lastOffset(batch)) index++
     const wanted = new Map(dead.slice(from, index).map((one) => [one.offset, one]))
-    const hasRecords = !isControl(batch) && dead[index - 1]!.offset >= baseOffset(batch)
+    const isWanted = !isControl(batch) && dead[index - 1]!.offset >= baseOffset(batch)
+    const hasRecords = isWanted && !isUnreadable(batch)
     const plain = hasRecords ? await this.#deps.letters.recompress(batch, 'none') : batch
     const walker = hasRecords ? new RecordWalker(plain, 0) : undefined
     while (wanted.size > 0 && walker?.next() === true) {
@@ -127,7 +129,10 @@ export class DeadLetterWriter {
       await this.#add(this.#task.copiesRecords ? letter : withoutCopy(letter, 'disabled'))
     }
     for (const one of wanted.values()) {
-      if (isKnownJob(one.reason) && wanted.delete(one.offset)) await this.#add({ ...one, ...DELETED })
+      const isInUnreadable = isWanted && !hasRecords && one.offset >= baseOffset(batch)
+      if (!isInUnreadable && !isKnownJob(one.reason)) continue
+      wanted.delete(one.offset)
+      await this.#add({ ...one, ...(isInUnreadable ? UNREADABLE : DELETED) })
     }
     if (wanted.size > 0) this.#task.onGaps([...wanted.keys()])
     this.#sourceBytes += plain.length

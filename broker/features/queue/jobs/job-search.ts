@@ -4,7 +4,8 @@ import { yieldToEventLoop } from '../../../../src/lib/base/async.ts'
 import { ErrorCode, throwIf } from '../../../../src/lib/base/error-code.ts'
 import { JOB_SAMPLE_SIZE, type JobState } from '../../../../src/lib/base/job-state.ts'
 import { codecOf, lastOffset } from '../../../../src/lib/records/batch.ts'
-import { RecordWalker } from '../../../../src/lib/records/record.ts'
+import { catchUnreadable, RecordWalker } from '../../../../src/lib/records/record.ts'
+import { UnreadableBatchError } from '../../../../src/lib/records/unreadable-batch.ts'
 import type { QueueJob } from '../../../../src/lib/rpc/messages.ts'
 import { hasRecords } from '../batch-reader.ts'
 import { DecodedBatch } from '../decoded-batch.ts'
@@ -55,7 +56,10 @@ export async function searchJobs(
       next = offset + 1
       if (!records.covers(offset)) await records.load(offset)
       const record = records.at(offset)
-      const found = record === undefined ? await readMissing(catalog, offset) : { record, nextOffset: next }
+      const found: JobRecord =
+        record === undefined
+          ? await readMissing(catalog, offset)
+          : { nextOffset: next, ...(record instanceof RecordWalker ? { record } : { error: record.fault() }) }
       const stored = matcher.matchesRecord(found) ? catalog.entryAt(offset) : undefined
       const entry = stored && withDueTime(catalog, stored, found.record)
       if (entry === undefined || !isJob(entry, found) || !matcher.matchesEntry(entry, found.record)) continue
@@ -82,6 +86,7 @@ class SequentialRecords {
   /** The uncompressed batches that have not been passed, last first. */
   #batches: Uint8Array[] = []
   #walker: RecordWalker | undefined
+  #unreadable: UnreadableBatchError | undefined
   #end = 0
 
   constructor(catalog: JobCatalog) {
@@ -117,12 +122,16 @@ class SequentialRecords {
   }
 
   /** The result is valid until the next call. */
-  at(offset: number): RecordWalker | undefined {
+  at(offset: number): RecordWalker | UnreadableBatchError | undefined {
     while (this.#walker === undefined || this.#walker.offset < offset) {
       if (this.#walker?.next() === true) continue
+      const unreadable = this.#unreadable
+      if (unreadable !== undefined && offset <= unreadable.lastOffset)
+        return offset < unreadable.firstOffset ? undefined : unreadable
       const batch = this.#batches.pop()
-      const walker = batch && new RecordWalker(batch, 0)
-      this.#walker = walker?.next() === true ? walker : undefined
+      const walker = batch && catchUnreadable(() => new RecordWalker(batch, 0))
+      if (walker instanceof UnreadableBatchError) this.#unreadable = walker
+      this.#walker = walker instanceof RecordWalker && walker.next() ? walker : undefined
       if (batch === undefined) return undefined
     }
     return this.#walker.offset === offset ? this.#walker : undefined

@@ -2,7 +2,7 @@
 
 import { yieldToEventLoop } from '../../../../src/lib/base/async.ts'
 import type { Timers } from '../../../../src/lib/ports.ts'
-import { batchesIn, RecordWalker } from '../../../../src/lib/records/record.ts'
+import { batchesIn, catchUnreadable, RecordWalker } from '../../../../src/lib/records/record.ts'
 import { readFault } from '../../../replica/fetch/read-fault.ts'
 import type { Partition } from '../../../replica/partition.ts'
 import { hasRecords } from '../batch-reader.ts'
@@ -62,7 +62,10 @@ export class LogAge {
     this.#searchedEnd = nextOffset
     for (const at of batchesIn(batches)) {
       if (!hasRecords(batches.subarray(at))) continue
-      for (const record = new RecordWalker(batches, at); record.next(); ) {
+      const record = catchUnreadable(() => new RecordWalker(batches, at))
+      // The jobs of an unreadable batch can never be delivered.
+      if (!(record instanceof RecordWalker)) continue
+      while (record.next()) {
         const dueMs = readDueTime(record) ?? 0
         if (record.offset >= offset && dueMs < this.#dueMs) this.#earliest = { offset: record.offset, dueMs }
         if (this.#dueMs <= timeMs) return
