@@ -19,11 +19,11 @@ func consume(group string) {
 	options := []kgo.Opt{kgo.SeedBrokers(os.Args[1]), kgo.ConsumerGroup(group),
 		kgo.ConsumeTopics(strings.Split(os.Args[2], ",")...),
 		kgo.WithLogger(kgo.BasicLogger(os.Stderr, kgo.LogLevelInfo, prefix))}
+	// By default, franz-go repeats the records of its last poll in each partition that a rebalance revokes.
+	commit := func(ctx context.Context, client *kgo.Client, _ map[string][]int32) { client.CommitUncommittedOffsets(ctx) }
+	options = append(options, kgo.BlockRebalanceOnPoll(), kgo.OnPartitionsRevoked(commit))
 	if strings.Contains(group, "eager") {
-		// By default, any eager rebalance of franz-go repeats the records of the last poll.
-		commit := func(ctx context.Context, client *kgo.Client, _ map[string][]int32) { client.CommitUncommittedOffsets(ctx) }
-		options = append(options, kgo.Balancers(kgo.RangeBalancer()), kgo.BlockRebalanceOnPoll(),
-			kgo.OnPartitionsRevoked(commit))
+		options = append(options, kgo.Balancers(kgo.RangeBalancer()))
 	}
 	if strings.Contains(group, "848") {
 		options = append(options, kgo.ServerSideBalancer())
