@@ -59,10 +59,24 @@ export class StaleMembers {
 
   /** Marks the members for each rollback that is new in `image`, and forgets those that are no longer pending. */
   update({ topics }: MetadataImage, changedTopicIds: Iterable<string> = topics.keys()): void {
-    for (const id of this.#byTopic.keys()) if (!isRollbackPending(topics.get(id))) this.#byTopic.delete(id)
+    for (const id of this.#byTopic.keys()) if (!isRollbackPending(topics.get(id))) this.#forget(id)
     for (const id of changedTopicIds) {
       const topic = topics.get(id)
       if (isRollbackPending(topic) && !this.#byTopic.has(id)) this.#byTopic.set(id, this.#markMembers(topic!))
+    }
+  }
+
+  /** If the rollback was canceled, an eager member would never ask for the partitions that were withheld from it. */
+  #forget(topicId: string): void {
+    const { groups } = this.#byTopic.get(topicId)!
+    this.#byTopic.delete(topicId)
+    for (const [id, marks] of groups) {
+      const group = this.#groups.get(id)
+      if (
+        group instanceof ClassicGroup &&
+        group.members.all.some((member) => marks.get(member.id)?.stage === 'withheld')
+      )
+        group.requestRebalance('topics changed')
     }
   }
 

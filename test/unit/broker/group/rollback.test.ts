@@ -211,6 +211,15 @@ describe('a coordinator during a rollback', () => {
       expect(await position()).to.equal(3)
     })
 
+    it('returns the withheld partitions if the rollback is canceled', async () => {
+      const member = new ClassicTestMember(fixture, 'a')
+      await rejoin(member, [])
+      replaceTopic()
+      expect(await rejoin(member, [])).to.deep.equal(['other'])
+      fixture.apply([{ kind: 'removeTopic', topicId: NEW_ID }])
+      expect(member.heartbeat()?.code).to.equal(REBALANCE_IN_PROGRESS)
+    })
+
     it('removes one of Kafka Streams, whose assignment cannot be changed, and waits for its session timeout', async () => {
       const member = new ClassicTestMember(fixture, 'a')
       await rejoin(member, [], 'stream')
