@@ -9,7 +9,7 @@ import {
 } from '../../../src/lib/kafka/consumer-protocol.ts'
 import type { ClassicJoinRequest, ClassicSyncResponse } from '../requests.ts'
 
-const STREAMS_PROTOCOL = 'stream'
+export const STREAMS_PROTOCOL = 'stream'
 
 /** Returns the topics of the partitions that a member has kept while it rejoins. */
 export function ownedTopics({ protocols }: ClassicJoinRequest): ReadonlySet<string> {

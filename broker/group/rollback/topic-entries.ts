@@ -19,6 +19,7 @@ export interface TopicGroupEntry {
 interface OffsetEntry extends Pick<CommittedOffset, 'offset' | 'leaderEpoch' | 'metadata'> {
   readonly retentionMs: number
   readonly isMemberless?: boolean | undefined
+  readonly isStreams?: boolean | undefined
 }
 
 interface QueueEntry {

@@ -5,6 +5,7 @@ import { err, errFrom, ok, type Fault, type Result } from '../../../src/lib/base
 import type { TopicImage } from '../../../src/lib/metadata/image.ts'
 import { isRollbackPending } from '../../../src/lib/metadata/rollback.ts'
 import type { ShardContext } from '../../coordinator/shard.ts'
+import { ClassicGroup } from '../classic/classic-group.ts'
 import type { GroupRecord } from '../group-records.ts'
 import type { GroupRegistry } from '../group-registry.ts'
 import type { CommittedOffsets } from '../offsets/committed-offsets.ts'
@@ -15,6 +16,7 @@ import { PageKind } from '../share/delivery-state.ts'
 import type { ShareGroups } from '../share/share-groups.ts'
 import type { ShareRecord } from '../share/share-records.ts'
 import { UNOPENED } from '../share/stored-states.ts'
+import { STREAMS_PROTOCOL } from './classic-partitions.ts'
 import { checkNotRollingBack } from './pending-rollback.ts'
 import type { StaleMembers } from './stale-members.ts'
 import { offsetEntry, queueEntries, splitEntries, type TopicGroupEntry } from './topic-entries.ts'
@@ -55,7 +57,11 @@ export class TopicGroups {
     const entry = offsetEntry(record)
     const group = this.#deps.groups.get(record.group)
     const isMemberless = group?.state === 'Empty' && record.value!.commitTimestamp > (group.emptySinceMs ?? -1)
-    return isMemberless ? { ...entry, offset: { ...entry.offset!, isMemberless } } : entry
+    const isStreams = group instanceof ClassicGroup && group.members.size > 0 && group.protocol === STREAMS_PROTOCOL
+    return {
+      ...entry,
+      offset: { ...entry.offset!, ...(isMemberless && { isMemberless }), ...(isStreams && { isStreams }) }
+    }
   }
 
   /**
@@ -128,9 +134,9 @@ export class TopicGroups {
     const commitTimestamp = context.clock.wallMs()
     const records = entries.flatMap(({ group, offset, partition }): OffsetRecord[] => {
       if (!offset || offsets.get(group, topic, partition)?.topicId === topicId) return []
-      const { isMemberless: _isMemberless, retentionMs, ...position } = offset
+      const { leaderEpoch, metadata, retentionMs } = offset
       const expireTimestamp = retentionMs < 0 ? -1 : Math.min(commitTimestamp + retentionMs, Number.MAX_SAFE_INTEGER)
-      const value = { ...position, commitTimestamp, expireTimestamp, topicId }
+      const value = { offset: offset.offset, leaderEpoch, metadata, commitTimestamp, expireTimestamp, topicId }
       return [{ kind: 'offset', group, topic, partition, value }]
     })
     for (const { group } of records) groups.getOrCreate(group)

@@ -52,7 +52,7 @@ export async function forecastRollback(deps: RestoreDependencies, query: PlanQue
   const isComparable = last !== undefined && continues(last, original)
   const liveEndOffsets = live && isComparable ? await readEndOffsets(deps, live) : undefined
   const bounds = { ...boundsOf(original), isComparable, liveEndOffsets }
-  const { changed, groups, lostShards, memberless } = await forecastShards(deps, query, bounds, last?.id)
+  const { changed, groups, lostShards, memberless, streams } = await forecastShards(deps, query, bounds, last?.id)
   const listed = withinLimits(groups.filter(({ group }) => isVisible(query, group)))
   const messages = {
     'other-records':
@@ -70,6 +70,10 @@ export async function forecastRollback(deps: RestoreDependencies, query: PlanQue
       memberless.length > 0 &&
       'a consumer that assigns its own partitions keeps its position and overwrites the restored offsets, so stop it ' +
         `first; the offsets of these groups were last set without a member: ${namesOf(query, memberless)}`,
+    streams:
+      streams.length > 0 &&
+      'Kafka Streams loses all of its partitions and repeats uncommitted records of its other topics, so stop these ' +
+        `applications first: ${namesOf(query, streams)}`,
     jobs:
       groups.some(({ kind, repeated }) => kind === 'queue' && repeated !== 0) &&
       'jobs that were canceled or have died since the point run again',
@@ -124,11 +128,13 @@ async function forecastShards(
   const query = { source: deps.archives, point, topicId: original.id, pause, acceptsLoss }
   const forecasts = []
   const memberless = new StringSet()
+  const streams = new StringSet()
   for (let shard = 0; shard < countShards(deps.image()); shard++) {
     const atPoint = await readPointGroups(query, shard)
     if (atPoint === undefined) lostShards.push(shard)
     const current = currentId === undefined ? [] : await readLiveGroups(deps, currentId, shard)
     for (const { group, offset } of current) if (offset?.isMemberless === true) memberless.add(group)
+    for (const { group, offset } of current) if (offset?.isStreams === true) streams.add(group)
     forecasts.push(forecastGroups(atPoint ?? [], current, bounds))
   }
   const groups = forecasts.flatMap((one) => one.groups).sort((a, b) => byText(a.group, b.group))
@@ -136,7 +142,8 @@ async function forecastShards(
     groups,
     changed: forecasts.flatMap((one) => one.changed),
     lostShards,
-    memberless: [...memberless].sort(byText)
+    memberless: [...memberless].sort(byText),
+    streams: [...streams].sort(byText)
   }
 }
 

@@ -4,6 +4,8 @@ import { expect } from 'chai'
 
 import type { RollbackTopicOptions, Weir } from '../../../../../src/client/types.ts'
 import { noop } from '../../../../../src/lib/base/async.ts'
+import { writeConsumerSubscription } from '../../../../../src/lib/kafka/consumer-protocol.ts'
+import { joinGroup } from '../../../../../src/lib/kafka/messages/group-messages.ts'
 import { SCHEDULES_MAX } from '../../../../../src/lib/metadata/schedule.ts'
 import { drain, numbered, produce } from '../../scenario-records.ts'
 import { RECOMMENDED, SlowMember, type GroupScenario } from '../records/subscribe-fixture.ts'
@@ -163,6 +165,29 @@ describe('a rollback', function () {
         await admin.resetGroup(group, 'start', { partitions: [{ topic: 't' }], execute: true })
       const { warnings } = await admin.rollbackTopic('t', { atMs, validateOnly: true })
       expect(warnings.find(({ code }) => code === 'no-members')?.message).to.match(/: assigned, switched$/)
+    }))
+
+  it('names the running Kafka Streams applications', () =>
+    restoreScenario(ONE, async ({ cluster, kafka, weir }) => {
+      const { admin } = weir
+      await admin.createTopic({ name: 't', partitions: 1 })
+      await produce(weir, 't', ['a'])
+      for (const group of ['app', 'plain']) await consume(weir, group)
+      const { timeMs: atMs } = await admin.backUpNow()
+      const client = await kafka(cluster.brokers[0]!)
+      const protocols = [{ name: 'stream', metadata: writeConsumerSubscription({ topics: ['t'], userData: null }) }]
+      const timeouts = { sessionTimeoutMs: 30_000, rebalanceTimeoutMs: 30_000 }
+      const join = {
+        groupId: 'app',
+        memberId: '',
+        groupInstanceId: 'a',
+        protocolType: 'consumer',
+        protocols,
+        ...timeouts
+      }
+      expect((await client.send(joinGroup, join, 10_000)).errorCode).to.equal(0)
+      const { warnings } = await admin.rollbackTopic('t', { atMs, validateOnly: true })
+      expect(warnings.find(({ code }) => code === 'streams')?.message).to.match(/first: app$/)
     }))
 
   it('installs a queue that needs several requests, and still knows its canceled jobs @slow', () =>
