@@ -7,6 +7,7 @@ import { isError } from '../../../src/lib/base/realms.ts'
 import { baseOffset, batchBytes, codecOf, isControl, lastOffset } from '../../../src/lib/records/batch.ts'
 import { batchesIn, RecordWalker } from '../../../src/lib/records/record.ts'
 import type { RecordCursor } from '../../../src/lib/records/record-cursor.ts'
+import { UnreadableBatchError } from '../../../src/lib/records/unreadable-batch.ts'
 import { RecordEncoder } from '../../../src/lib/rpc/record-encoder.ts'
 import type { RecompressBatch } from '../produce/batch-recompression.ts'
 
@@ -70,6 +71,8 @@ export interface DecodeProgress {
   nextOffset: number
   /** The error that prevented decoding the next record. It is set only if `count` is 0. */
   fault: Fault | undefined
+  /** Set together with `fault` if that is due to an unreadable batch, which a reader may skip. */
+  unreadable?: UnreadableBatchError | undefined
 }
 
 export interface DecodedRecords extends Readonly<DecodeProgress> {
@@ -113,10 +116,10 @@ export class RecordDecoder {
   *decode(parts: readonly Uint8Array[], range: DecodeRange): Decoding<DecodedRecords> {
     const storedBytes = parts.reduce((sum, { length }) => sum + length, 0)
     const encoder = new RecordEncoder(Math.ceil(Math.min(EXPECTED_GROWTH * storedBytes, this.#maxBytes)))
-    const { bytes, count, fault: error, nextOffset } = yield* this.decodeInto(encoder, parts, range)
+    const { bytes, count, fault: error, nextOffset, unreadable } = yield* this.decodeInto(encoder, parts, range)
     const { payloadBytes } = encoder
     this.#payloadBytes += payloadBytes
-    return { count, bytes, nextOffset, fault: error, payloadBytes, encodedRecords: encoder.finish() }
+    return { count, bytes, nextOffset, fault: error, unreadable, payloadBytes, encodedRecords: encoder.finish() }
   }
 
   /** Passes the records in `parts`, which belong to one partition, to `sink` until a limit is reached. */
@@ -135,7 +138,9 @@ export class RecordDecoder {
       decoded.nextOffset = Math.min(range.nextOffset, until)
     } catch (error) {
       if (!(error instanceof WeirError)) throw error
-      if (decoded.count === 0) decoded.fault = error.fault()
+      if (decoded.count > 0) return decoded
+      decoded.fault = error.fault()
+      if (error instanceof UnreadableBatchError) decoded.unreadable = error
     }
     return decoded
   }

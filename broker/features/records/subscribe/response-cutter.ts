@@ -6,6 +6,7 @@ import type { TaskQueue } from '../../../../src/lib/base/task-queue.ts'
 import type { FetchedChunk } from '../../../../src/client/consumer/chunk-queue.ts'
 import { codecOf } from '../../../../src/lib/records/batch.ts'
 import { batchesIn } from '../../../../src/lib/records/record.ts'
+import type { SubscribeNotice } from '../../../../src/lib/rpc/messages.ts'
 import { OFFSET_TAG } from '../../../../src/lib/rpc/record-fields.ts'
 import { WireReader } from '../../../../src/lib/rpc/wire-reader.ts'
 import { RecordDecoder, type DecodedRecords } from '../../../replica/fetch/record-decoder.ts'
@@ -23,6 +24,8 @@ export interface RecordList {
   readonly encodedRecords: Uint8Array
   readonly count: number
   readonly nextOffset: number
+  /** Set for an empty list that skips an unreadable batch. */
+  readonly notice?: SubscribeNotice
 }
 
 export class ResponseCutter {
@@ -72,6 +75,12 @@ export class ResponseCutter {
           })
         })
       : decodings.run(steps))
+    if (read.unreadable !== undefined) {
+      const message = read.unreadable.describeSkip(partition.topic, partition.partition)
+      const notice = { reason: 'RECORDS_UNREADABLE', message, previousOffset: read.nextOffset }
+      this.#rest = { ...read, nextOffset: Math.min(read.unreadable.lastOffset + 1, range.until), notice }
+      return 0
+    }
     throwIf(read.fault)
     this.#rest = read
     const charged = Math.min(read.payloadBytes, this.#storedBytesLeft)

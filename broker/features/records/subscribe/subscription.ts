@@ -262,13 +262,14 @@ export class Subscription {
     const { partition } = chunk
     const { count, encodedRecords, nextOffset } = list
     // Transaction markers and aborted records only advance the position.
-    if (count === 0 && chunk.movedFrom === undefined) return this.#source.advance(chunk, nextOffset)
+    if (count === 0 && chunk.movedFrom === undefined && list.notice === undefined) return this.#source.advance(chunk, nextOffset)
     const number = ++this.#number
     this.#member?.deliver(number, partition, list)
     this.#source.advance(chunk, nextOffset)
-    const notice = noticeOf(chunk)
+    const notice = list.notice ?? noticeOf(chunk)
     if (notice !== null && notice.previousOffset >= 0) {
-      this.#deps.logger.warn('subscription offset out of range', { group: this.#options.group, reason: notice.message })
+      const event = list.notice === undefined ? 'subscription offset out of range' : 'subscription skipped a batch'
+      this.#deps.logger.warn(event, { group: this.#options.group, reason: notice.message })
     }
     this.#send(partitionResponse(number, partition, list, notice), encodedRecords.length)
   }
