@@ -224,12 +224,7 @@ function suspend(append: Append): Resume {
 
 function validate(append: Append): StageResult {
   const { batch, deps, partition, pending } = append
-  const limits = (append.limits = batchLimits(
-    partition,
-    deps.clock,
-    maxMessageBytesOf(append),
-    supports(deps.image(), 'wideTimestamps')
-  ))
+  const limits = (append.limits = batchLimits(partition, deps.clock, maxMessageBytesOf(append), deps.image()))
   const queue = deps.replicas.validationQueue
   const isOffloaded = queue.canOffload(batch) && canWaitForThread(append.request)
   const error = validateProduceBatch(batch, limits, isOffloaded ? { bytes: 0 } : pending.allowance)
@@ -262,7 +257,7 @@ export function batchLimits(
   { config, needsKeys }: Pick<Partition, 'config' | 'needsKeys'>,
   clock: NodeClock,
   maxMessageBytes = config['max.message.bytes'],
-  allowsWideTimestamps = false
+  image = { featureLevel: 0 }
 ): BatchLimits {
   const nowMs = clock.wallMs()
   return {
@@ -273,9 +268,16 @@ export function batchLimits(
     timestampBeforeMaxMs: config['message.timestamp.before.max.ms'],
     timestampAfterMaxMs: config['message.timestamp.after.max.ms'],
     timestampType: config['message.timestamp.type'],
-    allowsWideTimestamps,
+    allowsWideTimestamps: supports(image, 'wideTimestamps'),
+    allowsLenientZstd: supports(image, 'lenientZstd') && keepsZstdUnchanged(config),
     needsKeys
   }
+}
+
+/** Compaction and recompression need to read every record of a batch. */
+function keepsZstdUnchanged(config: Partition['config']): boolean {
+  const type = config['compression.type']
+  return (type === 'producer' || type === 'zstd') && !config['cleanup.policy'].includes('compact')
 }
 
 function rejectIfMirrored({ deps, partition }: Append): StageResult {

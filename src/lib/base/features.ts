@@ -90,6 +90,8 @@ export const FEATURE_LEVELS = {
   idleSummaries: 5,
   /** Every broker finds jobs by id or filter, and reads `PageKind.canceled`. */
   jobIds: 5,
+  /** Every broker reads past an unreadable batch, so zstd may be validated natively. */
+  lenientZstd: 5,
   /** Adds `TopicImage.hadLosableWrites`. */
   losableWrites: 5,
   /** Every broker reads the summary of evicted producers in a snapshot. */

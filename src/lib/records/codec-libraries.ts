@@ -4,7 +4,7 @@
 import { bufferOf } from '../base/bytes.ts'
 import { lazy } from '../base/lazy.ts'
 import { loadNativePackage } from '../os/native-package.ts'
-import { loadNativeZstd, type ZstdCompress } from './native-zstd.ts'
+import { loadNativeZstd, type NativeZstd, type ZstdCompress, type ZstdDecompress } from './native-zstd.ts'
 import { compressLz4, decompressLz4 } from './portable/lz4.ts'
 import { compressSnappy, decompressSnappy } from './portable/snappy.ts'
 import { ZstdDecoder } from './zstd-decoder.ts'
@@ -37,15 +37,24 @@ export const snappyLibrary = lazy(
 export const zstdLibrary = lazy(loadZstd)
 
 const portableZstd: ZstdCompress = (bytes, level) => zstdLibrary().compress(bufferOf(bytes), level)
-let zstdCompress: ZstdCompress | undefined
+let native: Partial<NativeZstd> | undefined
 
-export function zstdCompressor(): ZstdCompress {
-  return (zstdCompress ??= loadNativeZstd() ?? portableZstd)
+function nativeZstd(): Partial<NativeZstd> {
+  return (native ??= loadNativeZstd() ?? {})
 }
 
-/** Makes this thread compress zstd in WebAssembly, whose output is the same on every host. */
+export function zstdCompressor(): ZstdCompress {
+  return nativeZstd().compress ?? portableZstd
+}
+
+/** Only for lenient-zstd.ts. Returns undefined if the host has no native zstd. */
+export function nativeZstdDecoder(): ZstdDecompress | undefined {
+  return nativeZstd().decompress
+}
+
+/** Makes this thread compress and validate zstd in WebAssembly, whose results are the same on every host. */
 export function disableNativeZstd(): void {
-  zstdCompress = portableZstd
+  native = {}
 }
 
 /** The subset of the WebAssembly global used here. The Node.js type definitions do not declare it. */

@@ -1,6 +1,7 @@
 // Validates produced data, which must be exactly one batch with consistent lengths, counts, offsets and timestamps.
 //
-// Every produced batch in a log has passed this validation, so consumers and the log cleaner can trust what they read.
+// Every produced batch in a log has passed this validation, so consumers and the log cleaner can trust what they read,
+// except as lenient-zstd.ts describes.
 // The records are decompressed within a size limit and then checked without allocating objects.
 
 import { isDueTimeKey } from '../base/due-time.ts'
@@ -10,6 +11,7 @@ import { isError } from '../base/realms.ts'
 import { PRODUCED_BATCH_BYTES_MAX } from '../base/size-limits.ts'
 import * as batch from './batch.ts'
 import { codecById, type CompressionCodec } from './compression.ts'
+import { decompressLeniently } from './lenient-zstd.ts'
 import { RecordCursor } from './record-cursor.ts'
 import { walkSimpleRecord } from './simple-record.ts'
 import { addTimes, clampTime, isWide, type ExactTime } from './timestamp.ts'
@@ -38,6 +40,8 @@ export interface BatchLimits {
   readonly timestampType: batch.TimestampType
   /** True if every replica can read a timestamp or delta outside ±(2^53−1). */
   readonly allowsWideTimestamps?: boolean
+  /** True if zstd may be decompressed natively, which accepts some corrupt frames. */
+  readonly allowsLenientZstd?: boolean
   /** True for compacted topics, which reject records without a key. */
   readonly needsKeys: boolean
   /** An output: validation sets it if a record has the header of a delayed job. */
@@ -172,15 +176,23 @@ function checkRecords(bytes: Uint8Array, limits: BatchLimits, allowance: Allowan
     )
   }
   if (codec.id === 0) return walkRecords(bytes, bytes, batch.BATCH_HEADER_BYTES, limits, allowance)
-  const records = expand(codec, bytes.subarray(batch.BATCH_HEADER_BYTES), allowance)
+  const records = expand(codec, bytes.subarray(batch.BATCH_HEADER_BYTES), limits, allowance)
   return records instanceof Uint8Array ? walkRecords(bytes, records, 0, limits, allowance) : records
 }
 
-function expand(codec: CompressionCodec, compressed: Uint8Array, allowance: Allowance): Uint8Array | Fault {
+function expand(
+  codec: CompressionCodec,
+  compressed: Uint8Array,
+  limits: BatchLimits,
+  allowance: Allowance
+): Uint8Array | Fault {
   const limit = Math.min(allowance.bytes, PRODUCED_BATCH_BYTES_MAX)
   if (limit <= 0) return OVER_ALLOWANCE
   try {
-    const records = codec.decompressShared(compressed, limit, true)
+    const isLenient = codec.name === 'zstd' && limits.allowsLenientZstd === true
+    const records =
+      (isLenient ? decompressLeniently(compressed, limit) : undefined) ??
+      codec.decompressShared(compressed, limit, true)
     allowance.bytes -= records.length
     return records
   } catch (error) {

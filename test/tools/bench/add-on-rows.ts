@@ -22,7 +22,7 @@ export async function addOnsRow(): Promise<Measurement[]> {
   const plain = Array.from({ length: 32 }, (_, index) => text.subarray(index * BATCH_BYTES, (index + 1) * BATCH_BYTES))
   const lz4 = lz4Library()
   const snappy = snappyLibrary()
-  const zstd = loadNativeZstd()
+  const zstd = loadNativeZstd()?.compress
   const lz4Frames = plain.map((batch) => Buffer.from(lz4.compressFrameSync(batch)))
   const snappyBlocks = plain.map((batch) => Buffer.from(snappy.compressSync(batch)))
   return [

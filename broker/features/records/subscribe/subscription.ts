@@ -262,7 +262,8 @@ export class Subscription {
     const { partition } = chunk
     const { count, encodedRecords, nextOffset } = list
     // Transaction markers and aborted records only advance the position.
-    if (count === 0 && chunk.movedFrom === undefined && list.notice === undefined) return this.#source.advance(chunk, nextOffset)
+    if (count === 0 && chunk.movedFrom === undefined && list.notice === undefined)
+      return this.#source.advance(chunk, nextOffset)
     const number = ++this.#number
     this.#member?.deliver(number, partition, list)
     this.#source.advance(chunk, nextOffset)

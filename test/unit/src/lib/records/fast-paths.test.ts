@@ -121,7 +121,7 @@ describe('decompression into reused buffers', () => {
 
 describe('native zstd', () => {
   it('writes frames that the WebAssembly decoder and Java can read', function () {
-    const compress = loadNativeZstd()
+    const compress = loadNativeZstd()?.compress
     if (compress === undefined) return this.skip()
     const contents = [...CONTENTS, new Uint8Array(0), Buffer.alloc(SCRATCH_BYTES, EVENTS)]
     for (const level of [-5, 3, 9]) {
