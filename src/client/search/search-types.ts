@@ -97,13 +97,7 @@ export interface FoundRecord extends ConsumedRecord {
 
 /** A reason why a result may lack records that the caller expects. */
 export interface SearchWarning {
-  readonly code:
-    | 'open-transaction'
-    | 'timestamp-order'
-    | 'incomparable-value'
-    | 'literal-filter'
-    | 'undecoded-records'
-    | 'unreadable-batch'
+  readonly code: 'open-transaction' | 'timestamp-order' | 'incomparable-value' | 'literal-filter' | 'undecoded-records'
   readonly message: string
 }
 

@@ -38,7 +38,7 @@ export function unreadableWarnings(
 ): SearchWarning[] {
   if (skipped === undefined) return []
   const more = skipped.count > 1 ? `, and other such batches (${skipped.count} in all)` : ''
-  return [{ code: 'unreadable-batch', message: skipped.first + more }]
+  return [{ code: 'undecoded-records', message: skipped.first + more }]
 }
 
 /** Asks the leaders whether the ranges that a newest-first page left out have records after its end, `pageEndMs`. */

@@ -62,7 +62,7 @@ describe('a zstd batch that only native decoders accept', () => {
     for (const order of ['oldest', 'newest'] as const) {
       const { records, stoppedBy, warnings } = await fixture.weir.search({ topic, order })
       expect(records.map(({ offset }) => offset)).to.have.members([0, 4])
-      expect([stoppedBy, warnings?.map(({ code }) => code)]).to.deep.equal(['end', ['unreadable-batch']])
+      expect([stoppedBy, warnings?.map(({ code }) => code)]).to.deep.equal(['end', ['undecoded-records']])
       expect(warnings![0]!.message).to.contain('offsets 1 to 3 of searched-0')
     }
   })
