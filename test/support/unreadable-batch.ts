@@ -1,5 +1,7 @@
 // Builds zstd batches that have a valid checksum, but whose records Weir cannot read.
 
+import { randomBytes } from 'node:crypto'
+
 import { BATCH_HEADER_BYTES, headerOf, writeBatchHeader } from '../../src/lib/records/batch.ts'
 import { buildBatch } from '../../src/lib/records/builder.ts'
 import { codecByName } from '../../src/lib/records/compression.ts'
@@ -31,4 +33,14 @@ export function unreadableBatch({
   const bytes = Uint8Array.from(Buffer.concat([valid.subarray(0, BATCH_HEADER_BYTES), frame]))
   writeBatchHeader(bytes, 0, { ...headerOf(valid, 0), batchBytes: bytes.length })
   return bytes
+}
+
+export function readableBatchOfSameSize(timestamp: number): Uint8Array {
+  const { length } = unreadableBatch()
+  for (let bytes = 0; bytes < length; bytes++) {
+    const records = [randomBytes(bytes), null, null].map((value) => ({ key: null, value, headers: [], timestamp }))
+    const batch = buildBatch(records, { codec: codecByName('zstd') })
+    if (batch.length === length) return batch
+  }
+  throw new Error(`found no batch of ${length} bytes`)
 }

@@ -47,7 +47,7 @@ export function zstdCompressor(): ZstdCompress {
   return nativeZstd().compress ?? portableZstd
 }
 
-/** Only for lenient-zstd.ts. Returns undefined if the host has no native zstd. */
+/** Only for lenient-zstd.ts. Returns undefined if the host has no native zstd of a suitable version. */
 export function nativeZstdDecoder(): ZstdDecompress | undefined {
   return nativeZstd().decompress
 }

@@ -11,7 +11,8 @@ export type ZstdDecompress = (frame: Uint8Array, output: Uint8Array, capacity: n
 
 export interface NativeZstd {
   readonly compress: ZstdCompress
-  readonly decompress: ZstdDecompress
+  /** Undefined if the library is too old. */
+  readonly decompress: ZstdDecompress | undefined
 }
 
 interface NativeLibrary {
@@ -25,6 +26,9 @@ interface Koffi {
 
 /** Given only a file name, macOS and Windows would also search the working directory. */
 const LIBRARY_DIRECTORIES = ['/usr/lib/x86_64-linux-gnu', '/usr/lib/aarch64-linux-gnu', '/usr/lib64', '/usr/lib']
+
+/** Versions before 1.5.6 accept corrupt sequences that Kafka rejects, and that would stop a Java consumer. */
+const DECODER_VERSION_MIN = 10_506
 
 /** Returns undefined if koffi or the library is not available. */
 export function loadNativeZstd(): NativeZstd | undefined {
@@ -57,7 +61,8 @@ function bindCompress(library: NativeLibrary): ZstdCompress {
   }
 }
 
-function bindDecompress(library: NativeLibrary): ZstdDecompress {
+function bindDecompress(library: NativeLibrary): ZstdDecompress | undefined {
+  if (library.func('uint32_t ZSTD_versionNumber()')() < DECODER_VERSION_MIN) return undefined
   // The context is an opaque pointer, or null if it could not be allocated. It lasts as long as the process.
   const createContext = library.func('void *ZSTD_createDCtx()') as () => number | null
   const decompress = library.func('intptr_t ZSTD_decompressDCtx(void *, void *, size_t, const void *, size_t)')

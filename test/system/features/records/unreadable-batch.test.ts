@@ -4,27 +4,26 @@ import { expect } from 'chai'
 import { once } from 'node:events'
 
 import { ErrorCode } from '../../../../src/lib/base/error-code.ts'
-import { nativeZstdDecoder } from '../../../../src/lib/records/codec-libraries.ts'
 import { methods } from '../../../../src/lib/rpc/protos.ts'
 import { grpcNetwork } from '../../../../src/lib/rpc/grpc-network.ts'
-import { useCluster } from '../../../support/cluster-fixture.ts'
+import { LOG_SUFFIX, offsetFileName } from '../../../../src/lib/storage/file-names.ts'
+import { restoreAll, useCluster } from '../../../support/cluster-fixture.ts'
 import { compact, EAGER_COMPACTION, FAST_CLEANER, readWithSdk } from '../../../support/compacted-topics.ts'
-import { unreadableBatch } from '../../../support/unreadable-batch.ts'
+import { readableBatchOfSameSize, unreadableBatch } from '../../../support/unreadable-batch.ts'
 import { idOf, TestQueue } from '../queue/test-queue.ts'
 import { ThinClient } from './thin-client.ts'
 
 const TIMEOUT_MS = 60_000
+/** A broker changes only the fields before a batch's checksum. */
+const CRC_AT = 17
 
 describe('a zstd batch that only native decoders accept', () => {
   const fixture = useCluster({ controllers: 1, brokers: 1, brokerConfig: FAST_CLEANER })
-  before(function () {
-    if (nativeZstdDecoder() === undefined) this.skip()
-  })
 
-  async function produce(topic: string): Promise<number> {
+  async function produce(topic: string, batch = unreadableBatch({ timestamp: Date.now() })): Promise<number> {
     const peer = grpcNetwork().dial(fixture.cluster.broker(1).address)
     try {
-      const partitions = [{ topic, partition: 0, batch: unreadableBatch({ timestamp: Date.now() }) }]
+      const partitions = [{ topic, partition: 0, batch }]
       const request = { acks: -1, timeoutMs: TIMEOUT_MS, partitions }
       return (await peer.call(methods.data.produce, request, TIMEOUT_MS)).partitions[0]!.status!.code
     } finally {
@@ -32,12 +31,29 @@ describe('a zstd batch that only native decoders accept', () => {
     }
   }
 
+  /** Not every host has a decoder that accepts the batch, so it replaces a valid one of the same size in the file. */
+  async function store(topic: string): Promise<void> {
+    const timestamp = Date.now()
+    const valid = readableBatchOfSameSize(timestamp)
+    expect(await produce(topic, valid)).to.equal(0)
+    const broker = fixture.cluster.broker(1)
+    await broker.stop()
+    const path = `${broker.directory}/${topic}-0/${offsetFileName(0, LOG_SUFFIX)}`
+    const file = await broker.disk.open(path, { create: false })
+    const log = Buffer.alloc(file.size())
+    file.readNow(log, 0)
+    file.writeNow([unreadableBatch({ timestamp }).subarray(CRC_AT)], log.indexOf(valid.subarray(CRC_AT)))
+    await file.sync()
+    await file.close()
+    await restoreAll(fixture.cluster)
+  }
+
   /** The batch has the offsets 1 to 3. The records around it have the same key, and their offsets as values. */
   async function fill(topic: string): Promise<string> {
     await fixture.weir.admin.createTopic({ name: topic, partitions: 1, ifNotExists: true })
     await using producer = fixture.weir.producer()
     await producer.send({ topic, key: 'k', value: '0' })
-    expect(await produce(topic)).to.equal(0)
+    await store(topic)
     await producer.send({ topic, key: 'k', value: '4' })
     return topic
   }

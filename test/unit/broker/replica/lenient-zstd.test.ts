@@ -1,5 +1,7 @@
 // Tests when produce validation decompresses zstd natively, and that its limits still hold.
 
+import { existsSync } from 'node:fs'
+
 import { expect } from 'chai'
 
 import { batchLimits } from '../../../../broker/replica/produce/produce.ts'
@@ -8,10 +10,12 @@ import { concat } from '../../../../src/lib/base/bytes.ts'
 import { ErrorCode } from '../../../../src/lib/base/error-code.ts'
 import { FEATURE_LEVELS } from '../../../../src/lib/base/features.ts'
 import type { TopicConfig } from '../../../../src/lib/config/keys.ts'
+import { loadNativePackage } from '../../../../src/lib/os/native-package.ts'
 import { BATCH_HEADER_BYTES } from '../../../../src/lib/records/batch.ts'
 import { buildBatch } from '../../../../src/lib/records/builder.ts'
 import { nativeZstdDecoder } from '../../../../src/lib/records/codec-libraries.ts'
 import { codecByName } from '../../../../src/lib/records/compression.ts'
+import { loadNativeZstd } from '../../../../src/lib/records/native-zstd.ts'
 import { LENIENT_BYTES_MAX } from '../../../../src/lib/records/unreadable-batch.ts'
 import { OVER_ALLOWANCE, validateProduceBatch } from '../../../../src/lib/records/validate.ts'
 import { FakeTime } from '../../../support/fake-time.ts'
@@ -30,6 +34,17 @@ function limitsOf(config: Partial<TopicConfig> = {}, featureLevel: number = FEAT
   const partition = { config: { ...CONFIG, ...config }, needsKeys: false }
   return batchLimits(partition, new FakeTime(), undefined, { featureLevel })
 }
+
+describe('native zstd', () => {
+  it('is loaded if the host has it', function () {
+    const isInNode = process.versions['zstd'] !== undefined
+    const hasLibrary = isInNode || existsSync('/usr/lib/x86_64-linux-gnu/libzstd.so.1')
+    if (process.platform !== 'linux' || !hasLibrary || loadNativePackage('koffi') === undefined) this.skip()
+    expect(loadNativeZstd()?.compress).to.be.a('function')
+    // A distribution may link Node.js to its own, older library.
+    if (process.versions['zstd'] === '1.5.7') expect(loadNativeZstd()?.decompress).to.be.a('function')
+  })
+})
 
 describe('native validation of zstd', () => {
   before(function () {
