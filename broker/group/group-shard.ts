@@ -312,8 +312,8 @@ export class GroupShard implements Shard<GroupRecord> {
   ): { readonly topicId: string | undefined; readonly error: Fault | undefined } {
     const live = topicByName(image, one.topic)
     const replacedId = live?.rollback?.replacedTopicId
-    if (replacedId !== undefined && request.hasPositionsByTopicId !== true) {
-      // An error would keep the member from revoking its partitions, or end its application.
+    if (replacedId !== undefined && request.memberId !== '' && request.hasPositionsByTopicId !== true) {
+      // An error would keep a Kafka member from revoking its partitions, or end its application.
       if (one.topicId === replacedId || this.staleMembers.isStale(request, one.topic))
         return { topicId: this.#keptForUndelete(image, one, replacedId), error: undefined }
     }

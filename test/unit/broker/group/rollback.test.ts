@@ -280,6 +280,9 @@ describe('a coordinator during a rollback', () => {
     const offsets = [{ ...request.offsets[0]!, topicId: replacedTopicId }]
     expect([commitCodeOf(await fixture.groups.commit({ ...request, offsets })), await position()]).to.deep.equal([0, 3])
     expect((await read(replacedTopicId)).map(({ offset }) => offset?.offset)).to.deep.equal([9])
+    valueOf(await kafka.leave())
+    const ofTool = await fixture.groups.commit({ ...requestOf('', -1), offsets })
+    expect(commitCodeOf(ofTool)).to.equal(ErrorCode.UNKNOWN_TOPIC_ID)
   })
 
   describe('and after it', () => {

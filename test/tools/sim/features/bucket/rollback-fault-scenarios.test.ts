@@ -4,7 +4,7 @@ import { expect } from 'chai'
 
 import { EARLIEST, LATEST } from '../../../../../broker/replica/fetch/list-offsets.ts'
 import { noop } from '../../../../../src/lib/base/async.ts'
-import { consumerGroupHeartbeat } from '../../../../../src/lib/kafka/messages/group-messages.ts'
+import { consumerGroupHeartbeat, offsetCommit } from '../../../../../src/lib/kafka/messages/group-messages.ts'
 import { fetch, listOffsets } from '../../../../../src/lib/kafka/messages/record-messages.ts'
 import { topicByName } from '../../../../../src/lib/metadata/image.ts'
 import { partitionOfId } from '../../../../../src/lib/metadata/partition-of-id.ts'
@@ -142,19 +142,24 @@ describe('a rollback with faults @slow', function () {
       await expectProcessed(unprocessed)
     }))
 
-  it('lets a Kafka fetch wait for a partition that is not served yet, without an error', () =>
+  it('gives a Kafka member no error for its commit, or for a partition that is not served yet', () =>
     restoreScenario({}, async (scenario) => {
       const { cluster, kafka, weir, world } = scenario
       const { atMs } = await deploy(scenario)
       const member = await kafka(coordinatorOf('silent')(cluster))
       const subscription = { subscribedTopicNames: ['t'], rebalanceTimeoutMs: 60_000, topicPartitions: [] }
       const join = { groupId: 'silent', memberId: 'm'.repeat(22), memberEpoch: 0, ...subscription }
-      await member.send(consumerGroupHeartbeat, join, 5_000)
+      const { memberEpoch } = await member.send(consumerGroupHeartbeat, join, 5_000)
       const placement = () => topicOf(cluster)!.partitions.map(({ replicas }) => replicas)
       const before = placement()
       await weir.admin.rollbackTopic('t', { atMs })
       await world.sleep(1_000)
       expect(placement()).to.deep.equal(before)
+      const offsets = [{ partitionIndex: 0, committedOffset: 1, committedMetadata: '' }]
+      const replaced = [{ name: 't', topicId: topicOf(cluster)!.rollback!.replacedTopicId, partitions: offsets }]
+      const identity = { groupId: 'silent', memberId: join.memberId, generationIdOrMemberEpoch: memberEpoch }
+      const committed = await member.send(offsetCommit, { ...identity, topics: replaced }, 5_000)
+      expect(committed.topics[0]!.partitions[0]!.errorCode).to.equal(0)
       const fetchFrom = async (node: SimNode) => {
         const partitions = [{ partition: 0, fetchOffset: 2, partitionMaxBytes: 1_000 }]
         const topics = [{ topic: 't', topicId: topicOf(cluster)!.id, partitions }]
