@@ -13,7 +13,7 @@ import type { LogManager } from './log/log-manager.ts'
 import type { SearchBatches } from './log/segment/timestamp-search.ts'
 import type { CheckRemote, OpenRemoteRecords } from './log/tier/remote-records.ts'
 import type { LeaderPreparation } from './replica/leader-preparations.ts'
-import type { LosableWrites, ProduceStage } from './replica/produce/produce-stage.ts'
+import type { ProduceStage } from './replica/produce/produce-stage.ts'
 import type { ReplicaManager } from './replica/replica-manager.ts'
 import type { Coordinators, InternalTopic } from './wiring/coordinators.ts'
 import type { ClusterMembership } from './wiring/membership.ts'
@@ -54,8 +54,6 @@ export interface Feature {
   readonly holds?: HoldSource
   /** At most one feature may have this. */
   readonly produceStage?: ProduceStage
-  /** At most one feature may have this. */
-  readonly losableWrites?: LosableWrites
   /** At most one feature may have this. */
   readonly shareGroupHooks?: ShareGroupHooks
   /** At most one feature may have this. */

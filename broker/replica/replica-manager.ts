@@ -24,7 +24,7 @@ import type { PartitionLog } from '../log/partition-log.ts'
 import { keepDeletedReplicas } from './deleted-replicas.ts'
 import { appendMissedMarkers } from './produce/marker-append.ts'
 import { LeaderPreparations } from './leader-preparations.ts'
-import type { LosableWrites, ProduceStage } from './produce/produce-stage.ts'
+import type { ProduceStage } from './produce/produce-stage.ts'
 import { ValidationQueue, type ValidateBatch } from './produce/validation-queue.ts'
 import type { FailedReplica, ReplicaName } from './recovery/failed-replicas.ts'
 import { mayHoldLostRecords } from './replication/divergence.ts'
@@ -82,7 +82,6 @@ export class ReplicaManager {
   onBecomeLeader: ((partition: Partition) => void) | undefined
   /** See `Feature.produceStage`. */
   produceStage: ProduceStage | undefined
-  losableWrites: LosableWrites | undefined
   readonly #deps: ReplicaManagerDependencies
   readonly #followerThrottle: ReplicationThrottle
   readonly #partitionDeps: PartitionDependencies

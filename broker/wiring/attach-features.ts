@@ -28,7 +28,6 @@ export function attachFeatures(
     for (const feature of features) feature.spaceMeasured?.()
   }
   replicas.produceStage = soleField(features, 'produceStage')
-  replicas.losableWrites = soleField(features, 'losableWrites')
   groups.shareHooks = soleField(features, 'shareGroupHooks')
   const remote = soleField(features, 'remoteStorage')
   if (remote === undefined) return

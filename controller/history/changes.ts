@@ -160,7 +160,6 @@ class ChangeList {
       case 'schemaPredecessor':
       case 'jobTopic':
       case 'letterTopic':
-      case 'losableTopic':
       case 'purgedExcluded':
       case 'missedMarker':
       case 'deletedPartition':

@@ -92,8 +92,8 @@ export function brokerService(deps: BrokerServiceDependencies): readonly Handler
       await controller.submit({ ...request, kind: 'commitBackup' })
       return {}
     }),
-    unary(methods.brokerLink.markJobTopic, async (request) => {
-      await controller.submit({ ...request, kind: 'markJobTopic' })
+    unary(methods.brokerLink.markJobTopic, async ({ brokerId, brokerEpoch, topicId }) => {
+      await controller.submit({ kind: 'markJobTopic', brokerId, brokerEpoch, topicId })
       return {}
     }),
     unary(methods.brokerLink.confirmJobMarks, async (request) => {

@@ -14,25 +14,18 @@ export interface MarkJobTopic {
   readonly brokerId: number
   readonly brokerEpoch: number
   readonly topicId: string
-  /** Sets `hadLosableWrites` instead of `hasJobs`. */
-  readonly losableWrites?: boolean | undefined
 }
 
 export function markJobTopic(
   image: MetadataImage,
-  { brokerEpoch, brokerId, losableWrites, topicId }: MarkJobTopic
+  { brokerEpoch, brokerId, topicId }: MarkJobTopic
 ): CommandResult<undefined> {
   const error =
     checkBrokerEpoch(image, brokerId, brokerEpoch) ??
-    (losableWrites === true
-      ? checkFeatureLevel(image, FEATURE_LEVELS.losableWrites, 'marking losable writes')
-      : checkFeatureLevel(image, FEATURE_LEVELS.jobTopics, 'a delayed job'))
+    checkFeatureLevel(image, FEATURE_LEVELS.jobTopics, 'a delayed job')
   if (error !== undefined) return errFrom(error)
   const topic = image.topics.get(topicId)
-  if (topic === undefined) return accept(undefined, [])
-  if (losableWrites === true)
-    return accept(undefined, topic.hadLosableWrites ? [] : [{ kind: 'losableTopic', topicId }])
-  return accept(undefined, topic.hasJobs ? [] : [{ kind: 'jobTopic', topicId }])
+  return accept(undefined, topic === undefined || topic.hasJobs ? [] : [{ kind: 'jobTopic', topicId }])
 }
 
 export interface ConfirmJobMarks {

@@ -12,7 +12,6 @@ import { shareLinks } from './admin/share-links.ts'
 import { createShares, deadJobsTopic } from './create-shares.ts'
 import { createQueueHolds, openJobTopicMarker } from './hold/create-queue-holds.ts'
 import type { JobTopicMarker } from './hold/job-topic-marker.ts'
-import { LosableWriteMarker } from './hold/losable-write-marker.ts'
 import type { QueueMarks } from './hold/queue-marks.ts'
 import { shareFetchHandlers } from './kafka/share-fetch-apis.ts'
 import { QueueMetrics } from './queue-metrics.ts'
@@ -31,7 +30,6 @@ export interface Queues extends Feature {
 export async function createQueues(core: BrokerCore): Promise<Queues> {
   const { config, groups } = core
   const jobTopics = await openJobTopicMarker(core)
-  const losableWrites = new LosableWriteMarker(core)
   const shares = createShares(core, jobTopics)
   const holdParts = createQueueHolds(core, jobTopics, shares)
   const deps = { ...core, shares, settingsOf: core.shareSettingsOf }
@@ -62,7 +60,6 @@ export async function createQueues(core: BrokerCore): Promise<Queues> {
     kafkaHandlers: shareFetchHandlers({ ...deps, tables: core.memory.tables }),
     internalTopics: DEAD_JOBS_NAMES.map((name) => ({ topic: deadJobsTopic(name, config) })),
     produceStage: jobTopics.produceStage,
-    losableWrites,
     metadataChanged: (...change) => {
       jobTopics.markOverdue()
       shares.metadataChanged()
@@ -73,7 +70,6 @@ export async function createQueues(core: BrokerCore): Promise<Queues> {
     close: () => {
       holdParts.marks.close()
       jobTopics.close()
-      losableWrites.close()
       shares.close()
     }
   }

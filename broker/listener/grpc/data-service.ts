@@ -178,7 +178,8 @@ function toWire(
     logStartOffset: outcome.logStartOffset,
     recordErrors: outcome.fault?.records ?? [],
     offsets: outcome.ids?.offsets ?? NO_NUMBERS,
-    duplicates: outcome.ids?.duplicates ?? NO_NUMBERS
+    duplicates: outcome.ids?.duplicates ?? NO_NUMBERS,
+    ...(outcome.isUnflushed && { unflushed: true })
   }
 }
 

@@ -1,4 +1,4 @@
-// The parts of the produce path that a feature can supply.
+// The one stage of the produce path that a feature can supply.
 
 import type { Fault } from '../../../src/lib/base/error-code.ts'
 import type { BatchLimits } from '../../../src/lib/records/validate.ts'
@@ -23,11 +23,3 @@ export type ProduceStage = <Append extends ValidatedAppend>(
   append: Append,
   suspend: (append: Append) => Resume
 ) => 'next' | 'suspended'
-
-/** Learns of writes whose offsets can go to other records: those with acks=1 over gRPC, or with flush.mode=replicated. */
-export interface LosableWrites {
-  /** Runs for every such batch. Returns true if an uncommitted batch must not be acknowledged before `whenRecorded`. */
-  note(topicId: string): boolean
-  /** The callback must not throw. It may never be called if no controller is active. */
-  whenRecorded(topicId: string, callback: () => void): void
-}

@@ -91,6 +91,8 @@ export interface ProduceOutcome {
   logStartOffset: number
   /** Set if the log already had a batch with these sequence numbers, so that nothing was appended. */
   isDuplicate?: true
+  /** Set with flush.mode=replicated. */
+  isUnflushed?: true
   /** Set if an id batch succeeded. `isDuplicate` is never set for such a batch. */
   ids?: IdOutcome | undefined
 }
@@ -601,18 +603,17 @@ class PendingProduce {
       logStartOffset: partition.log.logStartOffset
     }
     if (isDuplicate) outcome.isDuplicate = true
+    if (partition.log.flusher.schedule.isLazy) outcome.isUnflushed = true
     if (result.ids !== undefined) outcome.ids = result.ids
-    const { acks, isKafka } = this.#request
-    const { losableWrites } = this.#deps.replicas
-    const isLosable = (acks === 1 && isKafka !== true) || partition.log.flusher.schedule.isLazy
-    const isUnrecorded = isLosable && losableWrites?.note(partition.topicId) === true
-    if (acks === 1 && isUnrecorded) {
-      // The batch also waits for its commit below, and the first event ends the wait.
-      // The outcome is copied, because `onWoken` modifies it.
-      const local = { ...outcome }
-      const settle = this.boundary.guard(() => this.#settleLocally(index, partition, local, result.lastOffset))
-      losableWrites.whenRecorded(partition.topicId, settle)
-    } else if (acks !== -1) return this.#settleLocally(index, partition, outcome, result.lastOffset)
+    if (this.#request.acks === 1 && partition.log.flusher.schedule.isOverMessageLimit) {
+      this.boundary.spawn(
+        partition.log.flusher.flushTo(result.lastOffset + 1).then((isFlushed) => {
+          this.#settle(index, isFlushed ? outcome : errorOutcome(NOT_FLUSHED))
+        })
+      )
+      return
+    }
+    if (this.#request.acks !== -1) return this.#settle(index, outcome)
     if (partition.log.highWatermark > result.lastOffset) return this.#settle(index, outcome)
     const parked = new ParkedBatch(this, index, partition.topicId, outcome, result.lastOffset + 1)
     if (this.canWaitFor(leader) && leader.addWaiter(parked)) {
@@ -627,17 +628,6 @@ class PendingProduce {
     )
     withdrawOffsets(outcome)
     this.#settle(index, outcome)
-  }
-
-  /** Reports a batch without waiting for the followers. */
-  #settleLocally(index: number, { log }: Partition, outcome: ProduceOutcome, lastOffset: number): void {
-    if (this.#finished) return
-    if (this.#request.acks !== 1 || !log.flusher.schedule.isOverMessageLimit) return this.#settle(index, outcome)
-    this.boundary.spawn(
-      log.flusher.flushTo(lastOffset + 1).then((isFlushed) => {
-        this.#settle(index, isFlushed ? outcome : errorOutcome(NOT_FLUSHED))
-      })
-    )
   }
 
   onWoken({ index, outcome, topicId }: ParkedBatch, code: number): void {

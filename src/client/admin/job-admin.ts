@@ -14,6 +14,7 @@ import { methods } from '../../lib/rpc/protos.ts'
 import { errorOf } from '../../lib/rpc/status-codec.ts'
 import { integerOption } from '../arguments/numeric-options.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
+import { markedTimestamp } from '../producer/losable-delivery.ts'
 import { callBroker, deadlineOf } from './admin-caller.ts'
 import { isJobId } from './job-arguments.ts'
 import type {
@@ -67,11 +68,13 @@ function requestOf(group: string, job: JobPosition | JobId): JobRequest {
   // An application's own object may have other values under these names.
   const { deduplicationId, timestamp } = job as { readonly deduplicationId?: unknown; readonly timestamp?: unknown }
   const savedMs = typeof timestamp === 'string' && /^\d+$/.test(timestamp) ? Number(timestamp) : timestamp
+  const expectedTimestamp = markedTimestamp(job)
   return {
     group,
     ...positionOf(job),
     ...(typeof deduplicationId === 'string' && deduplicationId !== '' && { expectedId: deduplicationId }),
-    ...(typeof savedMs === 'number' && Number.isSafeInteger(savedMs) && savedMs > 0 && { presumedTimestamp: savedMs })
+    ...(typeof savedMs === 'number' && Number.isSafeInteger(savedMs) && savedMs > 0 && { presumedTimestamp: savedMs }),
+    ...(expectedTimestamp !== undefined && { expectedTimestamp })
   }
 }
 

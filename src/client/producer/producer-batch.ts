@@ -16,6 +16,7 @@ import {
 import { BatchBuilder, type NewRecord } from '../../lib/records/builder.ts'
 import type { CompressionCodec } from '../../lib/records/compression.ts'
 import { recordsIn } from '../../lib/records/record.ts'
+import { markLosable } from './losable-delivery.ts'
 import type { Delivery, TopicPartition } from '../types.ts'
 
 /** The estimated memory overhead per record (promise, closures, array slots). It counts toward `maxBufferedBytes`. */
@@ -223,16 +224,17 @@ export class ProducerBatch {
     return part
   }
 
-  /** Reports success for every record. `firstOffset` is -1 if unknown. */
-  succeed(firstOffset: number, logAppendTimeMs: number): void {
+  /** Reports success for every record. `firstOffset` is -1 if unknown. See `markLosable` for `isLosable`. */
+  succeed(firstOffset: number, logAppendTimeMs: number, isLosable = false): void {
     this.#group?.(this.#firstOfGroup, this.#count, { partition: this.partition, offset: firstOffset })
     this.#settle((waiter, index) => {
-      waiter.resolve({
+      const delivery = {
         topic: this.topic,
         partition: this.partition,
         offset: firstOffset < 0 ? -1 : firstOffset + index,
         timestamp: logAppendTimeMs >= 0 ? logAppendTimeMs : this.#timestamps[index]!
-      })
+      }
+      waiter.resolve(isLosable ? markLosable(delivery) : delivery)
     })
   }
 

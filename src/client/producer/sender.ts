@@ -287,7 +287,8 @@ export class Sender {
       () => {
         if (result === undefined) batch.succeed(-1, -1)
         else if (batch.hasIds) batch.succeedWithIds(result, result.logAppendTime)
-        else batch.succeed(result.baseOffset, result.logAppendTime)
+        else
+          batch.succeed(result.baseOffset, result.logAppendTime, this.#options.acks === 1 || result.unflushed === true)
       },
       true
     )

@@ -92,8 +92,6 @@ export const FEATURE_LEVELS = {
   jobIds: 5,
   /** Every broker reads past an unreadable batch, so zstd may be validated natively. */
   lenientZstd: 5,
-  /** Adds `TopicImage.hadLosableWrites`. */
-  losableWrites: 5,
   /** Every broker reads the summary of evicted producers in a snapshot. */
   producerEviction: 5,
   /** Adds deduplication.window.ms. Every replica indexes the ids of stamped batches. */

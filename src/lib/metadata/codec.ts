@@ -362,7 +362,6 @@ const SCHEMAS: Schemas = {
   jobTopic: { number: 25, version: 0, level: 3, fields: { topicId } },
   internalTopic: { number: 50, version: 0, level: 4, fields: { topicId } },
   letterTopic: { number: 60, version: 0, level: 4, fields: { topicId } },
-  losableTopic: { number: 67, version: 0, level: 5, fields: { topicId } },
   purgedExcluded: { number: 61, version: 0, level: 4, fields: { topicId } },
   schedule: {
     number: 62,

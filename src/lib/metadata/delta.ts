@@ -46,12 +46,7 @@ import { replaySchedule, type Schedule, type ScheduleRecord } from './schedule.t
 const REQUESTS_MAX = 1_000
 const REQUEST_CHARS_MAX = 1024 * 1024
 
-const TOPIC_FLAGS = {
-  jobTopic: 'hasJobs',
-  internalTopic: 'isInternal',
-  letterTopic: 'hadLetters',
-  losableTopic: 'hadLosableWrites'
-} as const
+const TOPIC_FLAGS = { jobTopic: 'hasJobs', internalTopic: 'isInternal', letterTopic: 'hadLetters' } as const
 
 /** A topic that is being modified. `partitions` is a copy, and `touched` holds the indexes of those that changed. */
 interface TopicDraft {
@@ -61,7 +56,6 @@ interface TopicDraft {
   readonly touched: Set<number>
   hasJobs?: true
   hadLetters?: true
-  hadLosableWrites?: true
   isInternal?: true
   missedMarkers?: readonly MissedMarker[]
   firstCheckedEpochs?: readonly number[]
@@ -163,7 +157,6 @@ export class MetadataDelta implements MetadataChanges {
       case 'jobTopic':
       case 'internalTopic':
       case 'letterTopic':
-      case 'losableTopic':
         this.#draft(record.topicId)[TOPIC_FLAGS[record.kind]] = true
         return
       case 'schedule':

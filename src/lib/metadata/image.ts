@@ -67,8 +67,6 @@ export interface TopicImage {
   readonly hasJobs?: true
   /** Set once a group may have stopped naming it as its dead-letter topic. Use `isFiltered`. */
   readonly hadLetters?: true
-  /** Set once the topic has had a write with acks=1 over gRPC, or with flush.mode=replicated. */
-  readonly hadLosableWrites?: true
   /**
    * For each partition, the leader epoch before which a delayed job may not have set `hasJobs`. The default is 0. In
    * `__consumer_offsets`, any other value means that the topics of the partition's queues may lack `hasJobs`.
@@ -374,7 +372,6 @@ function topicRecords(topic: TopicImage): MetadataRecord[] {
   if (topic.isInternal) records.push({ kind: 'internalTopic', topicId: topic.id })
   if (topic.hadLetters) records.push({ kind: 'letterTopic', topicId: topic.id })
   if (topic.hasJobs) records.push({ kind: 'jobTopic', topicId: topic.id })
-  if (topic.hadLosableWrites) records.push({ kind: 'losableTopic', topicId: topic.id })
   return records
 }
 

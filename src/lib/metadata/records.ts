@@ -104,12 +104,6 @@ export interface JobTopicRecord {
   readonly topicId: string
 }
 
-/** Sets `TopicImage.hadLosableWrites`. Needs feature level 5. */
-export interface LosableTopicRecord {
-  readonly kind: 'losableTopic'
-  readonly topicId: string
-}
-
 /**
  * `letterTopic` sets `TopicImage.hadLetters`, and `purgedExcluded` adds to `MetadataImage.purgedExcludedIds`. Both need
  * feature level 4.
@@ -436,7 +430,6 @@ export type MetadataRecord =
   | BrokerFileRecord
   | GroupConfigRecord
   | JobTopicRecord
-  | LosableTopicRecord
   | InternalTopicRecord
   | FilterMarkRecord
   | DeletedPartitionRecord

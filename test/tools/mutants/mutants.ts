@@ -370,8 +370,8 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'broker/replica/produce/produce.ts',
-        find: 'else if (acks !== -1) return this.#settleLocally(',
-        replace: 'else if (acks !== 2) return this.#settleLocally('
+        find: 'if (this.#request.acks !== -1) return this.#settle(index, outcome)',
+        replace: 'if (this.#request.acks !== 2) return this.#settle(index, outcome)'
       }
     ]
   },

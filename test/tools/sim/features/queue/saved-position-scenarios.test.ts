@@ -5,7 +5,6 @@ import { deepStrictEqual } from 'node:assert'
 import { expect } from 'chai'
 
 import { noop } from '../../../../../src/lib/base/async.ts'
-import { topicByName } from '../../../../../src/lib/metadata/image.ts'
 import type { Delivery } from '../../../../../src/client/types.ts'
 import { failureOf } from '../../../../support/failures.ts'
 import { SimCluster } from '../../cluster.ts'
@@ -14,72 +13,42 @@ import { jobScenario, type JobScenario } from './job-scenario.ts'
 
 const JOB = { topic: 'jobs', value: 'a', delayMs: 3_600_000 }
 
+const throughJson = (saved: Delivery) => JSON.parse(JSON.stringify(saved)) as Delivery
+
 async function expectRefused({ weir, world }: Pick<JobScenario, 'weir' | 'world'>, lost: Delivery): Promise<void> {
   const { admin } = weir
-  const other = await weir.producer().send(JOB)
+  const other = await weir.producer({ acks: 1 }).send(JOB)
   expect(other.offset).to.equal(lost.offset)
   weir.worker({ group: 'q', topics: ['jobs'], onWarning: noop }, noop)
   await world.sleep(5_000)
-  for (const call of ['cancelJob', 'retryJob', 'describeJob'] as const)
-    expect(await failureOf(admin[call]('q', { ...lost }))).to.include({ name: 'INVALID_RECORD_STATE' })
-  expect(await admin.cancelJob('q', { ...other })).to.deep.equal({ previousState: 'scheduled' })
-}
-
-/** Calls `send` while the leader cannot replicate, and then replaces that leader. */
-async function failOverAfter<T>({ cluster, world }: JobScenario, send: () => Promise<T>): Promise<T> {
-  await world.sleep(1_000)
-  const leader = cluster.leaderOf('jobs')
-  const followers = cluster.brokers.filter((node) => node !== leader).map(({ name }) => name)
-  const heal = cluster.split(followers, [leader.name])
-  const result = await send()
-  leader.kill()
-  await world.sleep(10_000)
-  heal()
-  leader.start()
-  await world.until(() => cluster.isFullyUp, 10_000)
-  return result
+  for (const saved of [lost, throughJson(lost)]) {
+    for (const call of ['cancelJob', 'retryJob', 'describeJob'] as const)
+      expect(await failureOf(admin[call]('q', saved))).to.include({ name: 'INVALID_RECORD_STATE' })
+  }
+  // Release 0.5 ignored an application's own timestamp.
+  for (const saved of [other, { ...other, timestamp: 1 }, { ...throughJson(other), timestamp: 1 }])
+    expect(await admin.describeJob('q', saved)).to.include({ state: 'scheduled' })
+  expect(await admin.cancelJob('q', throughJson(other))).to.deep.equal({ previousState: 'scheduled' })
 }
 
 describe('simulated queues: a saved position', () => {
-  it('is refused if a failover has lost its record, the only one that was sent with acks=1', () =>
+  it('is refused if a failover has lost its record, which was sent with acks=1', () =>
     jobScenario(1, async (scenario) => {
-      const { weir } = scenario
-      await weir.producer().send(JOB)
-      await expectRefused(scenario, await failOverAfter(scenario, () => weir.producer({ acks: 1 }).send(JOB)))
-    }))
-
-  it('is not returned for the first job with acks=1 until the topic is marked or the job is committed', () =>
-    jobScenario(1, async ({ cluster, weir, world }) => {
-      await weir.producer().send(JOB)
+      const { cluster, weir, world } = scenario
       const producer = weir.producer({ acks: 1 })
+      await producer.send(JOB)
+      await world.sleep(1_000)
       const leader = cluster.leaderOf('jobs')
-      for (const node of cluster.controllers) node.kill()
-      expect(await producer.send(JOB)).to.include({ offset: 1 })
       const followers = cluster.brokers.filter((node) => node !== leader).map(({ name }) => name)
       const heal = cluster.split(followers, [leader.name])
-      const sent = producer.send(JOB)
-      expect(await Promise.race([sent, world.sleep(500)])).to.equal(undefined)
+      const lost = await producer.send(JOB)
+      leader.kill()
+      await world.sleep(10_000)
       heal()
-      expect(await sent).to.include({ offset: 2 })
-      for (const node of cluster.controllers) node.start()
+      leader.start()
       await world.until(() => cluster.isFullyUp, 10_000)
-      await world.sleep(5_000)
-      expect(topicByName(cluster.image!, 'jobs')).to.have.property('hadLosableWrites', true)
+      await expectRefused(scenario, lost)
     }))
-
-  // Release 0.5 ignored the timestamp.
-  it("may have the application's own timestamp unless both acks=1 and a failover apply", async () => {
-    for (const acks of ['all', 1] as const) {
-      await jobScenario(1, async (scenario) => {
-        const { weir, world } = scenario
-        const saved = { ...(await weir.producer({ acks }).send(JOB)), timestamp: 1 }
-        if (acks === 'all') await failOverAfter(scenario, () => Promise.resolve())
-        weir.worker({ group: 'q', topics: ['jobs'], onWarning: noop }, noop)
-        await world.sleep(5_000)
-        expect(await weir.admin.cancelJob('q', saved)).to.deep.equal({ previousState: 'scheduled' })
-      })
-    }
-  })
 
   it('is refused if a power loss has lost its record, with flush.mode=replicated', async () => {
     // The fixture's checkers assume flush.mode=sync, with which no committed record is lost.
@@ -103,13 +72,11 @@ describe('simulated queues: a saved position', () => {
     })
   })
 
-  it('equals the result of release 0.5, and so does its JSON', () =>
+  it('equals the result of release 0.5, and with the default durability so does its JSON', () =>
     jobScenario(1, async ({ weir }) => {
       const expected = { topic: 'jobs', partition: 0, offset: 0, timestamp: 7 }
       const record = { topic: 'jobs', value: 'a', timestamp: 7 }
       deepStrictEqual(await weir.producer({ acks: 1 }).send(record), expected)
-      expect(JSON.stringify(await weir.producer({ acks: 1 }).send(record))).to.equal(
-        JSON.stringify({ ...expected, offset: 1 })
-      )
+      expect(JSON.stringify(await weir.producer().send(record))).to.equal(JSON.stringify({ ...expected, offset: 1 }))
     }))
 })

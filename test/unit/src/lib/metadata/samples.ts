@@ -419,7 +419,6 @@ export const EACH_KIND: readonly MetadataRecord[] = [
   { kind: 'jobTopic', topicId: 't1' },
   { kind: 'internalTopic', topicId: 't1' },
   { kind: 'letterTopic', topicId: 't1' },
-  { kind: 'losableTopic', topicId: 't1' },
   { kind: 'purgedExcluded', topicId: 't0' },
   ...['hourly', 'gone'].map(
     (name): MetadataRecord => ({
@@ -569,5 +568,5 @@ function scheduleSamples(text: () => string, offset: () => number, flag: () => b
 
 function markSamples(text: () => string) {
   const mark = () => ({ topicId: text() })
-  return { internalTopic: mark, jobTopic: mark, letterTopic: mark, losableTopic: mark, purgedExcluded: mark }
+  return { internalTopic: mark, jobTopic: mark, letterTopic: mark, purgedExcluded: mark }
 }
