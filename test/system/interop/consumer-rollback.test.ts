@@ -29,7 +29,7 @@ describe("interop: Java's consumer during a rollback", function () {
     await nodes?.close()
   })
 
-  it('can commit only what it has polled since, although its coordinator restarts', async function () {
+  it('moves the restored offset only by what it has polled since, although its coordinator restarts', async function () {
     const java = await compileJava(`${FOLDER}/pom.xml`, `${FOLDER}/SteppedConsumer.java`)
     if ('missing' in java) return skip(this, java.missing)
     nodes = await LocalCluster.start({
@@ -61,10 +61,11 @@ describe("interop: Java's consumer during a rollback", function () {
     expect(await step('poll')).to.equal('held')
     const { timeMs: atMs } = await admin.backUpNow()
     await admin.rollbackTopic(NAME, { atMs })
-    await admin.waitForRestore({ topic: NAME })
     await restart()
-    expect(await step('commit')).to.equal('CommitFailedException')
+    // The rollback waits for the next poll, so this commit is stored for the replaced topic.
+    expect(await step('commit')).to.equal('ok')
     expect(await step('poll')).to.equal('held')
+    await admin.waitForRestore({ topic: NAME })
     await restart()
     expect(await step('commit')).to.equal('ok')
   })
