@@ -24,6 +24,12 @@ export interface ExpectedJob {
   readonly expectedTimestamp?: number | undefined
 }
 
+export interface ChangedJob {
+  readonly previousState: JobState
+  /** Undefined if the record cannot be read. */
+  readonly timestamp: number | undefined
+}
+
 /** The jobs that one part of a share partition holds. The caller stores the changes and notifies the consumers. */
 export interface JobSet {
   /** Returns up to `limit` jobs from offset `from` on, in offset order. */

@@ -13,7 +13,6 @@ import {
   type Fault,
   type Result
 } from '../../../src/lib/base/error-code.ts'
-import type { JobState } from '../../../src/lib/base/job-state.ts'
 import { LogThrottle } from '../../../src/lib/base/log-throttle.ts'
 import { RESERVE_SHARES, type TableBudget } from '../../../src/lib/base/memory/table-budget.ts'
 import { NODE, type Principal } from '../../../src/lib/base/principal.ts'
@@ -29,7 +28,7 @@ import { LoadedHolds } from './hold/loaded-holds.ts'
 import type { Holder } from './partition-locks.ts'
 import { cancelShareJob, retryShareJob } from './jobs/job-changes.ts'
 import type { JobView, JobViews } from './jobs/job-view.ts'
-import type { ExpectedJob } from './job-types.ts'
+import type { ChangedJob, ExpectedJob } from './job-types.ts'
 import { notHeld, SharePartition, type SharePartitionDependencies } from './share-partition.ts'
 import type {
   DeliveryStatus,
@@ -229,7 +228,7 @@ export class ShareManager implements Shares, JobViews {
     offset: number,
     change: 'retry' | 'cancel',
     { isForWorkers, ...expected }: ExpectedJob & { readonly isForWorkers?: boolean | undefined } = {}
-  ): Promise<JobState | undefined> {
+  ): Promise<ChangedJob | undefined> {
     const view = await this.openView(groupId, id, isForWorkers)
     return (change === 'retry' ? retryShareJob : cancelShareJob)(view, offset, expected)
   }

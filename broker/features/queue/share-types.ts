@@ -2,9 +2,8 @@
 // is the delivery state of one share group in one partition.
 
 import type { Fault, Result } from '../../../src/lib/base/error-code.ts'
-import type { JobState } from '../../../src/lib/base/job-state.ts'
 import type { Principal } from '../../../src/lib/base/principal.ts'
-import type { ExpectedJob } from './job-types.ts'
+import type { ChangedJob, ExpectedJob } from './job-types.ts'
 
 export interface PartitionId {
   readonly topicId: string
@@ -226,7 +225,7 @@ export interface Shares {
   /** Loads a share partition that has no consumer, so that its pending dead letters are written. */
   resume(groupId: string, id: PartitionId): void
   /**
-   * Resolves with the job's previous state once the change is durable, or with undefined if there is no such job.
+   * Resolves once the change is durable, or with undefined if there is no such job.
    * Rejects with a WeirError, after which the outcome is unknown unless it is INVALID_RECORD_STATE.
    */
   changeJob(
@@ -235,7 +234,7 @@ export interface Shares {
     offset: number,
     change: 'retry' | 'cancel',
     options?: ExpectedJob & { readonly isForWorkers?: boolean | undefined }
-  ): Promise<JobState | undefined>
+  ): Promise<ChangedJob | undefined>
   /**
    * Makes finished records available again with a delivery count of 0, and resolves when that is durable. `ranges` are
    * single offsets in ascending order, each in the log or in `copies`. Unfinished ones are skipped. Resolves with the number of

@@ -14,7 +14,6 @@ import { methods } from '../../lib/rpc/protos.ts'
 import { errorOf } from '../../lib/rpc/status-codec.ts'
 import { integerOption } from '../arguments/numeric-options.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
-import { markedTimestamp } from '../producer/losable-delivery.ts'
 import { callBroker, deadlineOf } from './admin-caller.ts'
 import { isJobId } from './job-arguments.ts'
 import type {
@@ -28,13 +27,16 @@ import type {
   JobState,
   QueueJob
 } from './job-types.ts'
+import { checksOf, warnOfOtherTimestamp } from './saved-position.ts'
 
 const LIMIT = { name: 'limit', min: 1, max: JOBS_PER_PAGE_MAX, defaultValue: 50 }
 const PARTITION = { name: 'partition', min: 0, max: 2 ** 31 - 1, defaultValue: 0 }
 
 export function jobAdmin(cluster: ClusterClient): JobAdmin {
   const alter = (name: 'retryJob' | 'cancelJob') => async (group: string, job: JobPosition | JobId) => {
-    const { createdQueue, previousState } = await callForJob(cluster, methods.queues[name], requestOf(group, job))
+    const request = requestOf(group, job)
+    const { createdQueue, previousState, timestamp } = await callForJob(cluster, methods.queues[name], request)
+    warnOfOtherTimestamp(name, request, timestamp)
     return { previousState: previousState as JobState, ...(createdQueue === true && { createdQueue }) }
   }
   return {
@@ -65,17 +67,7 @@ async function callForJob<Res>(cluster: ClusterClient, method: Method<JobRequest
 function requestOf(group: string, job: JobPosition | JobId): JobRequest {
   // A broker that ignores the id must not find a job at the position.
   if (isJobId(job)) return { group, topic: job.topic, partition: 0, offset: -1, deduplicationId: job.deduplicationId }
-  // An application's own object may have other values under these names.
-  const { deduplicationId, timestamp } = job as { readonly deduplicationId?: unknown; readonly timestamp?: unknown }
-  const savedMs = typeof timestamp === 'string' && /^\d+$/.test(timestamp) ? Number(timestamp) : timestamp
-  const expectedTimestamp = markedTimestamp(job)
-  return {
-    group,
-    ...positionOf(job),
-    ...(typeof deduplicationId === 'string' && deduplicationId !== '' && { expectedId: deduplicationId }),
-    ...(typeof savedMs === 'number' && Number.isSafeInteger(savedMs) && savedMs > 0 && { presumedTimestamp: savedMs }),
-    ...(expectedTimestamp !== undefined && { expectedTimestamp })
-  }
+  return { group, ...positionOf(job), ...checksOf(job) }
 }
 
 async function cancelJobs(

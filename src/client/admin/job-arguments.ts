@@ -12,12 +12,14 @@ import {
 } from '../arguments/argument-rules.ts'
 import { shape } from '../arguments/argument-shape.ts'
 import type { CancelJobsOptions, JobFilter, JobId, JobPosition, JobQuery } from './job-types.ts'
+import { savedInteger } from './saved-position.ts'
 
 const NAME = required(STRING)
 const GROUP = ['group', NAME] as const
 
+const SAVED_TIME = strictly('milliseconds since the Unix epoch', (value) => savedInteger(value) !== undefined)
 const POSITION = shape<JobPosition>(
-  { topic: NAME, partition: required(INTEGER), offset: required(INTEGER) },
+  { topic: NAME, partition: required(INTEGER), offset: required(INTEGER), weirTimestamp: SAVED_TIME },
   { unknownKeys: 'ignore' }
 )
 const ID = shape<JobId>({ topic: NAME, deduplicationId: NAME }, { unknownKeys: 'ignore' })

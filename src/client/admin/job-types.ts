@@ -34,11 +34,14 @@ export interface JobAdmin {
 }
 
 /**
- * Identifies a job by its record. The result of `producer.send()` has these fields. If it also has a `deduplicationId`,
- * or else a `timestamp`, a call rejects with INVALID_RECORD_STATE when the record at the position has another one.
+ * Identifies a job by its record. The result of `producer.send()` has these fields. If it also has a `deduplicationId`, a
+ * call rejects with INVALID_RECORD_STATE when the record at the position has another one. A `timestamp` is compared only
+ * if the cluster knows that offsets may have been reused, as after a restore.
  */
 export interface JobPosition extends TopicPartition {
   readonly offset: number
+  /** The record's timestamp, which is always compared. Set it if you save the result of `send` field by field. */
+  readonly weirTimestamp?: number | string | undefined
 }
 
 /** Identifies a job by the id with which it was sent. A change creates the queue if no worker has done so yet. */

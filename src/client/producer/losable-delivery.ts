@@ -17,11 +17,10 @@ export function markLosable(delivery: Delivery): Delivery {
   return Object.defineProperty(delivery, 'toJSON', { value, writable: true, configurable: true })
 }
 
-/** Returns the record's timestamp if `saved` is a marked result, or was parsed from the JSON of one. */
-export function markedTimestamp(saved: object): number | undefined {
+/** Returns the `weirTimestamp` of a marked result, or of any other object. */
+export function markedTimestamp(saved: object): unknown {
   const marked: Marked = saved
   // A `toJSON` of the application is inherited or enumerable, and is not called.
   const isResult = Object.getOwnPropertyDescriptor(saved, 'toJSON')?.enumerable === false
-  const { weirTimestamp } = isResult ? marked.toJSON!() : marked
-  return Number.isSafeInteger(weirTimestamp) ? (weirTimestamp as number) : undefined
+  return (isResult ? marked.toJSON!() : marked).weirTimestamp
 }

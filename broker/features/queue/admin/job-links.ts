@@ -41,9 +41,9 @@ export function jobLinks(deps: JobLinkDependencies): readonly Handler[] {
     unary(methods.replica.alterShareJob, async (request) => {
       const { cancel, group, offset } = request
       throwIf(checkJobsEnabled(deps.image()))
-      const previousState = await deps.shares.changeJob(group, request, offset, cancel ? 'cancel' : 'retry', request)
-      if (previousState === undefined) throw jobNotFound(request)
-      return { previousState }
+      const changed = await deps.shares.changeJob(group, request, offset, cancel ? 'cancel' : 'retry', request)
+      if (changed === undefined) throw jobNotFound(request)
+      return changed
     }),
     unary(methods.replica.findJobIds, ({ partitions }) => {
       checkCount('partitions', partitions)

@@ -2,14 +2,14 @@
 
 import { withTimeout, yieldToEventLoop } from '../../../../src/lib/base/async.ts'
 import { throwIf, WeirError, weirError, type Fault } from '../../../../src/lib/base/error-code.ts'
-import { canRetryJob, type JobState } from '../../../../src/lib/base/job-state.ts'
-import type { ExpectedJob } from '../job-types.ts'
+import { canRetryJob } from '../../../../src/lib/base/job-state.ts'
+import type { ChangedJob, ExpectedJob } from '../job-types.ts'
 import { RUNS_MAX } from '../record-states.ts'
 import { scan } from '../schedule/scanner.ts'
 import { catalogOf, withDueTime } from './job-catalog.ts'
 import { checkSameJob, idOf } from './job-identity.ts'
 import { isJob } from './job-list.ts'
-import { readJobRecord, type JobRecord } from './job-record.ts'
+import { readJobRecord, timestampOf, type JobRecord } from './job-record.ts'
 import type { JobMatch } from './job-search.ts'
 import { findEntry, type JobView } from './job-view.ts'
 
@@ -26,7 +26,7 @@ export async function retryShareJob(
   view: JobView,
   offset: number,
   expected: ExpectedJob = {}
-): Promise<JobState | undefined> {
+): Promise<ChangedJob | undefined> {
   const found = await readExpectedJob(view, offset, expected)
   if (found === undefined) return undefined
   await awaitScan(view, offset)
@@ -41,7 +41,7 @@ export async function retryShareJob(
     if (state !== 'dead') view.schedule.jobs.retry(offset)
     else if (view.dead.has(offset)) throwIf(view.dead.retry(offset, due))
     else throw invalidState('the dead letter of the job is not written yet', 'try again, or run `weir explain queue`')
-    return state
+    return { previousState: state, timestamp: timestampOf(found) }
   })
 }
 
@@ -49,7 +49,7 @@ export async function cancelShareJob(
   view: JobView,
   offset: number,
   expected: ExpectedJob = {}
-): Promise<JobState | undefined> {
+): Promise<ChangedJob | undefined> {
   const found = await readExpectedJob(view, offset, expected)
   if (found === undefined) return undefined
   await prepareCancel(view, offset)
@@ -58,8 +58,9 @@ export async function cancelShareJob(
   const hasId = found.record === undefined ? mayHaveId : idOf(found.record) !== undefined
   return change(view, () => {
     const state = findEntry(view, offset)?.state
-    if (state !== undefined) cancel(view, { offset, state, hasId })
-    return state
+    if (state === undefined) return undefined
+    cancel(view, { offset, state, hasId })
+    return { previousState: state, timestamp: timestampOf(found) }
   })
 }
 

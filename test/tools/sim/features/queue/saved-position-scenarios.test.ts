@@ -15,13 +15,28 @@ const JOB = { topic: 'jobs', value: 'a', delayMs: 3_600_000 }
 
 const throughJson = (saved: Delivery) => JSON.parse(JSON.stringify(saved)) as Delivery
 
+const throughColumns = ({ offset, partition, timestamp, topic }: Delivery) => ({
+  topic,
+  partition,
+  offset,
+  weirTimestamp: String(timestamp)
+})
+
+async function warningsOf(call: () => Promise<unknown>): Promise<readonly unknown[][]> {
+  const warnings: unknown[][] = []
+  const original = process.emitWarning.bind(process)
+  process.emitWarning = (...args: unknown[]) => void warnings.push(args)
+  await call().finally(() => (process.emitWarning = original))
+  return warnings
+}
+
 async function expectRefused({ weir, world }: Pick<JobScenario, 'weir' | 'world'>, lost: Delivery): Promise<void> {
   const { admin } = weir
   const other = await weir.producer({ acks: 1 }).send(JOB)
   expect(other.offset).to.equal(lost.offset)
   weir.worker({ group: 'q', topics: ['jobs'], onWarning: noop }, noop)
   await world.sleep(5_000)
-  for (const saved of [lost, throughJson(lost)]) {
+  for (const saved of [lost, throughJson(lost), throughColumns(lost)]) {
     for (const call of ['cancelJob', 'retryJob', 'describeJob'] as const)
       expect(await failureOf(admin[call]('q', saved))).to.include({ name: 'INVALID_RECORD_STATE' })
   }
@@ -71,6 +86,28 @@ describe('simulated queues: a saved position', () => {
       await expectRefused({ weir, world }, lost)
     })
   })
+
+  it('is reported if a job was changed although a plain timestamp differs', () =>
+    jobScenario(1, async ({ weir, world }) => {
+      const send = () => weir.producer({ acks: 1 }).send(JOB)
+      const first = await send()
+      const second = await send()
+      const third = await send()
+      weir.worker({ group: 'q', topics: ['jobs'], onWarning: noop }, noop)
+      await world.sleep(5_000)
+      const cancel = (saved: Delivery) => warningsOf(() => weir.admin.cancelJob('q', saved))
+      expect(await cancel({ ...first })).to.deep.equal([])
+      expect(await cancel({ ...throughJson(second), timestamp: 1 })).to.deep.equal([])
+      const invalid = weir.admin.cancelJob('q', { ...third, weirTimestamp: 'yesterday' })
+      expect(await failureOf(invalid))
+        .to.have.property('message')
+        .that.includes('job.weirTimestamp')
+      const warnings = await cancel({ ...third, timestamp: 1 })
+      expect(warnings).to.have.length(1)
+      const [message, options] = warnings[0]!
+      expect(message).to.include(`changed jobs:0:2, although its timestamp is ${third.timestamp} and not 1`)
+      expect(options).to.include({ code: 'WEIR_JOB_TIMESTAMP_MISMATCH' })
+    }))
 
   it('equals the result of release 0.5, and with the default durability so does its JSON', () =>
     jobScenario(1, async ({ weir }) => {

@@ -76,13 +76,13 @@ function observeShares(on: ObservedBroker): void {
       report()
       return requeue(principal, groupId, id, ranges, ...rest).finally(report)
     },
-    changeJob: async (groupId, id, offset, change) => {
+    changeJob: async (groupId, id, offset, change, options) => {
       const log = recorder.logOf(id)!
       trace(change, id, [offset])
       if (change === 'retry')
-        return changeJob(groupId, id, offset, change).finally(on.queue.checkers.retrying(log, offset))
+        return changeJob(groupId, id, offset, change, options).finally(on.queue.checkers.retrying(log, offset))
       const confirm = history.canceling(log, offset)
-      const previous = await changeJob(groupId, id, offset, change)
+      const previous = await changeJob(groupId, id, offset, change, options)
       if (previous !== undefined) confirm()
       return previous
     },

@@ -15,7 +15,7 @@ describe('canceling a job ahead of the scan', () => {
     await queue.add(repeat(5_000, { delayMs: HOUR_MS }))
     const cancel = () => cancelShareJob(view, 4_999)
     expect(await queue.time.result(failureOf(cancel()))).to.include({ name: 'COORDINATOR_LOAD_IN_PROGRESS' })
-    expect(await queue.time.result(cancel())).to.equal('scheduled')
+    expect(await queue.time.result(cancel())).to.include({ previousState: 'scheduled' })
   })
 
   it('fails for good if the scan has no room', async () => {
