@@ -11,7 +11,7 @@ export class GroupInstaller {
   readonly #source: PointSource
   readonly #topicId: string
   /** The number of stale members in each shard that has its entries. */
-  readonly #stale: number[] = []
+  #stale: number[] = []
 
   constructor(deps: RestoreDependencies, source: PointSource, topicId: string) {
     this.#deps = deps
@@ -27,12 +27,13 @@ export class GroupInstaller {
   /** Ends the pending state if it can. After a WeirError or an ObjectStoreError, the next call continues. */
   async advance(): Promise<void> {
     const deps = this.#deps
+    // A shard that had no stale member is asked too, because a failover or a commit can mark members again.
+    this.#stale = await Promise.all(this.#stale.map((_, shard) => installGroups(deps, this.#topicId, shard, [])))
     // A shard without entries gets a request too, which proves that it has seen the rollback and marked its members.
-    for (let shard = 0; shard < countShards(deps.image()); shard++) {
+    for (let shard = this.#stale.length; shard < countShards(deps.image()); shard++) {
       const topic = deps.image().topics.get(this.#topicId)
       if (topic?.rollback?.isPending !== true) return
-      if (this.#stale[shard] === 0) continue
-      const entries = shard < this.#stale.length ? [] : await this.#read(topic.source!.sourceTopicId, shard)
+      const entries = await this.#read(topic.source!.sourceTopicId, shard)
       this.#stale[shard] = await installGroups(deps, this.#topicId, shard, entries)
     }
     if (this.staleMembers === 0) await alterRestore(deps, { installedTopicId: this.#topicId })

@@ -4,7 +4,11 @@ import { expect } from 'chai'
 
 import { EARLIEST, LATEST } from '../../../../../broker/replica/fetch/list-offsets.ts'
 import { noop } from '../../../../../src/lib/base/async.ts'
-import { consumerGroupHeartbeat, offsetCommit } from '../../../../../src/lib/kafka/messages/group-messages.ts'
+import {
+  consumerGroupHeartbeat,
+  offsetCommit,
+  offsetFetch
+} from '../../../../../src/lib/kafka/messages/group-messages.ts'
 import { fetch, listOffsets } from '../../../../../src/lib/kafka/messages/record-messages.ts'
 import { topicByName } from '../../../../../src/lib/metadata/image.ts'
 import { partitionOfId } from '../../../../../src/lib/metadata/partition-of-id.ts'
@@ -181,6 +185,27 @@ describe('a rollback with faults @slow', function () {
       expect([await offsetAt(EARLIEST), await offsetAt(LATEST)]).to.deep.equal([0, 5])
       await weir.admin.waitForRestore(TOPIC)
       expect(await fetchFrom(leader)).to.include({ errorCode: 0, highWatermark: 5, hasRecords: true })
+    }))
+
+  it("lets a group read its offsets from its next coordinator, while it waits for another shard's member", () =>
+    restoreScenario({}, async (scenario) => {
+      const { cluster, kafka, weir, world } = scenario
+      const { atMs } = await deploy(scenario)
+      const groupId = ['a', 'b', 'c', 'd'].find((id) => coordinatorOf(id)(cluster) !== coordinatorOf('g')(cluster))!
+      const subscription = { subscribedTopicNames: ['t'], rebalanceTimeoutMs: 60_000, topicPartitions: [] }
+      const join = { groupId, memberId: 'm'.repeat(22), memberEpoch: 0, ...subscription }
+      await (await kafka(coordinatorOf(groupId)(cluster))).send(consumerGroupHeartbeat, join, 5_000)
+      await weir.admin.rollbackTopic('t', { atMs })
+      await world.sleep(10_000)
+      const shard = { topic: OFFSETS_TOPIC, partition: partitionOfId('g', 2) }
+      const next = cluster.brokers.find((one) => one !== coordinatorOf('g')(cluster))!
+      await weir.admin.movePartitions([{ ...shard, replicas: [next.id] }])
+      await world.sleep(10_000)
+      expect([coordinatorOf('g')(cluster).id, topicOf(cluster)!.rollback!.isPending]).to.deep.equal([next.id, true])
+      const topics = [{ name: 't', topicId: topicOf(cluster)!.id, partitionIndexes: [0] }]
+      const request = { groups: [{ groupId: 'g', memberId: null, topics }] }
+      const [fetched] = (await (await kafka(next)).send(offsetFetch, request, 5_000)).groups
+      expect([fetched!.errorCode, fetched!.topics[0]?.partitions[0]!.committedOffset]).to.deep.equal([0, 2])
     }))
 
   it('keeps the replaced topic on a broker that was down throughout', () =>
