@@ -44,8 +44,10 @@ export function rollbackTopic(image: MetadataImage, command: RollbackTopic): Com
   if (deletion.some(({ kind }) => kind === 'removeTopic')) return errFrom(irreversible(command))
   const delta = new MetadataDelta(image)
   for (const record of deletion) delta.replay(record)
-  // If the leaders stay, running Kafka consumers get no leadership error.
-  const preferredReplicas = replaced?.partitions.map(({ replicas }) => replicas)
+  // If the leaders stay, running Kafka consumers get no leadership error. A moving partition goes to its target.
+  const preferredReplicas = replaced?.partitions.map(({ removing, replicas }) =>
+    replicas.filter((id) => !removing.includes(id))
+  )
   const restored = restoreTopic(delta.apply(image.offset), { ...restore, preferredReplicas })
   if (!restored.ok || validateOnly) return restored
   const startedAtMs = Math.floor(grace.nowMs)
