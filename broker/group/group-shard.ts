@@ -314,8 +314,12 @@ export class GroupShard implements Shard<GroupRecord> {
     const replacedId = live?.rollback?.replacedTopicId
     if (replacedId !== undefined && request.memberId !== '' && request.hasPositionsByTopicId !== true) {
       // An error would keep a Kafka member from revoking its partitions, or end its application.
-      if (one.topicId === replacedId || this.staleMembers.isStale(request, one.topic))
-        return { topicId: this.#keptForUndelete(image, one, replacedId), error: undefined }
+      if (one.topicId === replacedId || this.staleMembers.isStale(request, one.topic)) {
+        // A stale member can also have the restored position, which must not rewind the replaced topic.
+        const stored = this.#offsets.get(request.groupId, displacedName(one.topic, replacedId), one.partition)
+        const isRewind = stored !== undefined && one.offset < stored.offset
+        return { topicId: isRewind ? undefined : this.#keptForUndelete(image, one, replacedId), error: undefined }
+      }
     }
     const error = this.#commitGuard.checkCommit(request, live) ?? this.#checkOffset(image, request, one)
     if (error === undefined) return { topicId: live!.id, error }

@@ -12,6 +12,7 @@ import { isRollbackPending } from '../../../src/lib/metadata/rollback.ts'
 import { checkPartitionExists } from '../../coordinator/partition-check.ts'
 import type { ShardContext } from '../../coordinator/shard.ts'
 import { ClassicGroup } from '../classic/classic-group.ts'
+import { STATIC_LEAVE_EPOCH } from '../consumer/consumer-checks.ts'
 import { ConsumerGroup } from '../consumer/consumer-group.ts'
 import type { GroupRecord } from '../group-records.ts'
 import type { GroupRegistry } from '../group-registry.ts'
@@ -124,7 +125,8 @@ export class StaleMembers {
     const group = this.#groups.get(groupId)
     const member = group instanceof ConsumerGroup ? group.members.get(memberId) : undefined
     if (member?.metadata.classicMemberMetadata !== null) return true
-    // The consumer protocol assigns by topic id, so it revokes the old partitions before it assigns the new ones.
+    if (member.current.memberEpoch === STATIC_LEAVE_EPOCH) return false
+    // The consumer protocol revokes the old topic id before it assigns the new one.
     return member.held.some(({ partitions }) => partitions.some(({ topicId }) => !image.topics.has(topicId)))
   }
 

@@ -211,6 +211,18 @@ describe('a coordinator during a rollback', () => {
       expect(await position()).to.equal(3)
     })
 
+    it('keeps the offset of the replaced topic if one that is marked again commits its restored position', async () => {
+      const member = new ClassicTestMember(fixture, 'a')
+      await rejoin(member, [])
+      replaceTopic()
+      await install(offsetEntry(3))
+      expect(commitCodeOf(await member.commit(9))).to.equal(0)
+      for (let round = 0; round < 2; round++) await rejoin(member, [])
+      await fixture.failOver()
+      expect(commitCodeOf(await member.commit(3))).to.equal(0)
+      expect((await read(replacedTopicId)).map(({ offset }) => offset?.offset)).to.deep.equal([9])
+    })
+
     it('returns the withheld partitions if the rollback is canceled', async () => {
       const member = new ClassicTestMember(fixture, 'a')
       await rejoin(member, [])
@@ -260,6 +272,31 @@ describe('a coordinator during a rollback', () => {
     expect([kafka.partitions(), await countStale()]).to.deep.equal([[0], 0])
     finish()
     expect([await position(), await position('other')]).to.deep.equal([-1, 9])
+  })
+
+  it('waits for a member that subscribes by regex, and for a classic one in the same group', async () => {
+    const kafka = new TestMember(fixture, 'kafka', { subscribedTopicNames: [], subscribedTopicRegex: 't.*' })
+    valueOf(await kafka.join())
+    const classic = new ClassicTestMember(fixture, 'a', { groupInstanceId: 'i' })
+    const rejoin = async () => [(await classic.join()).fault, codeOf(await classic.sync())]
+    await rejoin()
+    await settleMembers([kafka])
+    replaceTopic()
+    await fixture.time.settle()
+    expect(await countStale()).to.equal(2)
+    await settleMembers([kafka])
+    expect([await rejoin(), await countStale()]).to.deep.equal([[undefined, 0], 1])
+    expect(classic.heartbeat()?.code).to.equal(ErrorCode.REBALANCE_IN_PROGRESS)
+    expect([await rejoin(), await countStale()]).to.deep.equal([[undefined, 0], 0])
+  })
+
+  it('does not wait for a static member of the consumer protocol that has shut down', async () => {
+    const kafka = new TestMember(fixture, 'kafka', { instanceId: 'i' })
+    valueOf(await kafka.join())
+    replaceTopic()
+    expect(await countStale()).to.equal(1)
+    valueOf(await kafka.leave(-2))
+    expect(await countStale()).to.equal(0)
   })
 
   it('treats a member as stale as soon as the image has the rollback, before the shard is told', async () => {
