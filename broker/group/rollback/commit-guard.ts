@@ -1,8 +1,7 @@
 // Keeps a Kafka member of the consumer protocol from committing a position in a topic that a rollback has replaced.
 //
-// Such a client takes partitions in the background, and sends each commit with its newest epoch and the newest topic id. Its
-// application may still be processing records of the replaced topic then. Fetching the offsets shows that it is done.
-// A member that returns after its session has expired looks like a new one, so the rule applies to every member.
+// After its session has expired, Java's consumer rejoins in the background and commits old positions with its new epoch.
+// It looks like a new member, so every member must fetch the offsets first, which shows that it has polled.
 
 import { fault, type Fault } from '../../../src/lib/base/error-code.ts'
 import { getOrCreate } from '../../../src/lib/base/maps.ts'
@@ -16,10 +15,10 @@ import type { GroupRegistry } from '../group-registry.ts'
 import type { CommitRequest, FetchedOffset, OffsetFetchRequest } from '../requests.ts'
 import type { StaleMembers } from './stale-members.ts'
 
-/** The rule ends, because it delays the first commit of each member that seeks to its own positions and never fetches. */
+/** The rule ends, because it delays the commits of members that only seek. */
 const GUARD_MS = 86_400_000
 
-/** The error must not be retriable, or the client would repeat the commit until it is accepted. */
+/** Not retriable, or the client would repeat the commit until it is accepted. */
 const NOT_FETCHED = fault(
   'UNKNOWN_MEMBER_ID',
   'a topic of the group was rolled back',
@@ -40,7 +39,7 @@ export class CommitGuard {
     this.#staleMembers = staleMembers
   }
 
-  /** Returns the error for the request's offsets in one topic. Those in its other topics are not affected. */
+  /** Returns the error for the request's offsets in `topic`. */
   checkCommit(
     { groupId, hasPositionsByTopicId, memberId }: CommitRequest,
     topic: TopicImage | undefined
@@ -73,7 +72,7 @@ export class CommitGuard {
     return undefined
   }
 
-  /** Not every client names its member in a fetch. The sender then has that client id, and owns one of the partitions. */
+  /** A fetch without a member id counts for the partitions' owners that have its client id. */
   #sendersOf(
     { members }: ConsumerGroup,
     { clientId, memberId }: OffsetFetchRequest,

@@ -41,6 +41,10 @@ export class LineProcess {
     return next.value
   }
 
+  signal(name: 'SIGSTOP' | 'SIGCONT'): void {
+    this.#child.kill(name)
+  }
+
   /** Kills the process and all of its descendants. */
   kill(): void {
     killChild(this.#child)

@@ -7,13 +7,16 @@ import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
 
 /**
- * Drives Kafka's consumer with group.protocol=consumer. The arguments are the bootstrap addresses, and the name of both
- * the group and the topic. The line `poll` waits for records and prints their values. The line `commit` commits those
- * records, and prints `ok` or the name of the exception.
+ * Drives Kafka's consumer with group.protocol=consumer. The arguments are the bootstrap addresses, and the name of the
+ * group, the topic and the transactional id. The line `poll` waits for records and prints their values. The other lines
+ * print `ok` or the name of the exception: `commit` commits those records, `send` begins a transaction with their
+ * offsets, and `end` and `abort` complete it.
  */
 public class SteppedConsumer {
     public static void main(String[] args) throws Exception {
@@ -23,12 +26,25 @@ public class SteppedConsumer {
             "group.protocol", "consumer",
             "enable.auto.commit", false,
             "auto.offset.reset", "earliest");
-        try (var consumer = new KafkaConsumer<>(properties, new StringDeserializer(), new StringDeserializer())) {
+        var ofProducer = Map.<String, Object>of("bootstrap.servers", args[0], "transactional.id", args[1]);
+        try (var consumer = new KafkaConsumer<>(properties, new StringDeserializer(), new StringDeserializer());
+             var producer = new KafkaProducer<>(ofProducer, new StringSerializer(), new StringSerializer())) {
+            producer.initTransactions();
             consumer.subscribe(List.of(args[1]));
             var offsets = new HashMap<TopicPartition, OffsetAndMetadata>();
             var in = new BufferedReader(new InputStreamReader(System.in, "UTF-8"));
             for (var line = in.readLine(); line != null; line = in.readLine()) {
-                System.out.println(line.equals("poll") ? poll(consumer, offsets) : commit(consumer, offsets));
+                System.out.println(switch (line) {
+                    case "poll" -> poll(consumer, offsets);
+                    case "commit" -> attempt(() -> consumer.commitSync(offsets));
+                    case "send" -> attempt(() -> {
+                        producer.beginTransaction();
+                        producer.sendOffsetsToTransaction(offsets, consumer.groupMetadata());
+                    });
+                    case "end" -> attempt(producer::commitTransaction);
+                    case "abort" -> attempt(producer::abortTransaction);
+                    default -> throw new IllegalArgumentException(line);
+                });
             }
         }
     }
@@ -44,9 +60,9 @@ public class SteppedConsumer {
         return String.join(" ", values);
     }
 
-    static String commit(KafkaConsumer<String, String> consumer, Map<TopicPartition, OffsetAndMetadata> offsets) {
+    static String attempt(Runnable step) {
         try {
-            consumer.commitSync(offsets);
+            step.run();
             return "ok";
         } catch (RuntimeException error) {
             return error.getClass().getSimpleName();

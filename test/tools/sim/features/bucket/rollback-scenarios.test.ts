@@ -323,6 +323,24 @@ describe('a rollback', function () {
       expect(await contents(weir, 't')).to.deep.equal(['t-0@0=kept', 't-0@1=new'])
     }))
 
+  it('lets an open transaction commit what it writes afterward', () =>
+    restoreScenario(ONE, async ({ weir, world }) => {
+      await weir.admin.createTopic({ name: 't', partitions: 1 })
+      await produce(weir, 't', ['kept'], 0)
+      await using producer = weir.producer({ transactionalId: 'x' })
+      await producer.transaction(async (transaction) => {
+        await transaction.send({ topic: 't', value: 'open at the point' })
+        const { timeMs: atMs } = await weir.admin.backUpNow()
+        await world.sleep(2_000)
+        await transaction.send({ topic: 't', value: 'discarded' })
+        await rollBack(weir, { atMs })
+        await transaction.send({ topic: 't', value: 'late' })
+      })
+      await producer.transaction((transaction) => transaction.send({ topic: 't', value: 'next' }))
+      await world.sleep(2_000)
+      expect((await contents(weir, 't')).map((one) => one.split('=')[1])).to.deep.equal(['kept', 'late', 'next'])
+    }))
+
   it('keeps the ids of the restored records, and forgets those of the discarded ones', () =>
     restoreScenario(ONE, async ({ weir, world }) => {
       await weir.admin.createTopic({ name: 't', partitions: 1, configs: { 'deduplication.window.ms': '3600000' } })
