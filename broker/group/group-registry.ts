@@ -6,7 +6,8 @@ import { assert } from '../../src/lib/base/assert.ts'
 import { err, errFrom, ErrorCode, fault, type Fault, type Result } from '../../src/lib/base/error-code.ts'
 import { StringMap } from '../../src/lib/base/string-map.ts'
 import type { MetadataChanges } from '../../src/lib/metadata/changes.ts'
-import type { MetadataImage } from '../../src/lib/metadata/image.ts'
+import type { MetadataImage, TopicImage } from '../../src/lib/metadata/image.ts'
+import { isRollbackPending } from '../../src/lib/metadata/rollback.ts'
 import type { ShardContext } from '../coordinator/shard.ts'
 import { ClassicGroup, type ClassicGroupDependencies } from './classic/classic-group.ts'
 import { checkProtocolCount, joinErrorResponse } from './classic/classic-join.ts'
@@ -39,6 +40,7 @@ import type {
 } from './requests.ts'
 import type { GroupCoordinatorSettings } from './group-settings.ts'
 import { TopicExpressions, type TopicPattern } from './consumer/regex-subscriptions.ts'
+import { lacksAddedPartition } from './rollback/removed-partitions.ts'
 import { notConsumerGroup } from './share/share-checks.ts'
 
 const STOPPED = fault(
@@ -127,6 +129,8 @@ export class GroupRegistry {
       this.#context.spawn(this.#matchTopics(group))
     }
     for (const id of [...this.#saved.keys()]) this.#loadClassicGroup(id)
+    // During a pending rollback, the members must rejoin anyway.
+    this.#assignAddedPartitions([...this.#context.image().topics.values()].filter((one) => !isRollbackPending(one)))
   }
 
   #loadClassicGroup(id: string): ClassicGroup | undefined {
@@ -160,6 +164,19 @@ export class GroupRegistry {
     for (const group of this.#groups.values()) {
       if (group instanceof ConsumerGroup) this.#context.spawn(this.#matchTopics(group))
     }
+    const grown = [...delta.changedTopicIds].filter(
+      (id) => (sizeIn(previous, id) ?? Infinity) < (sizeIn(next, id) ?? 0)
+    )
+    this.#assignAddedPartitions(grown.map((id) => next.topics.get(id)!))
+  }
+
+  /** The partitions that a rollback has removed can return. See removed-partitions.ts. */
+  #assignAddedPartitions(topics: readonly TopicImage[]): void {
+    const rolledBack = topics.filter(({ rollback }) => rollback !== undefined)
+    if (rolledBack.length === 0) return
+    for (const group of this.#groups.values())
+      if (group instanceof ClassicGroup && lacksAddedPartition(group, rolledBack))
+        group.requestRebalance('topics changed')
   }
 
   async #matchTopics(group: ConsumerGroup): Promise<void> {

@@ -33,6 +33,7 @@ import type { Group } from '../group.ts'
 import { GROUP_BYTES, type GroupLimits } from '../group-sizes.ts'
 import { MemberSessions } from '../member-sessions.ts'
 import { RebalanceHistory } from '../rebalance-history.ts'
+import { withoutRemovedPartitions } from '../rollback/removed-partitions.ts'
 import type { ClassicGroupRecord, GroupRecord } from '../group-records.ts'
 import type {
   CommitRequest,
@@ -439,6 +440,9 @@ export class ClassicGroup implements Group, ClassicGroupView {
   async #assign({ assignments }: ClassicSyncRequest): Promise<void> {
     const generation = this.#generation
     const byMember = new StringMap(assignments.map(({ memberId, assignment }) => [memberId, assignment]))
+    const image = this.#deps.context.image()
+    for (const { id } of this.members.all)
+      byMember.set(id, withoutRemovedPartitions(this, image, byMember.get(id) ?? NO_BYTES))
     this.#savingGeneration = generation
     const saved = await this.#save((member) => byMember.get(member.id) ?? NO_BYTES)
     if (this.#savingGeneration === generation) this.#savingGeneration = -1

@@ -8,7 +8,7 @@ import type { ClassicGroupRecord } from '../group-records.ts'
 import type { GroupDescription, GroupState, MemberDescription, RebalanceSummary } from '../requests.ts'
 
 /** The protocol type of consumer groups. The member metadata of other protocol types is opaque to the broker. */
-const CONSUMER = 'consumer'
+export const CONSUMER = 'consumer'
 
 export interface ClassicGroupView {
   readonly id: string

@@ -181,10 +181,7 @@ export async function checkRollback(
     within(WAIT_MS, async () => {
       for (const group of groups) {
         const { members, state } = await admin.describeGroup(group)
-        // A leader with old metadata can also assign partitions that the point lacks.
-        const counts = members
-          .map((member) => member.partitions.filter(({ partition }) => partition < partitions).length)
-          .filter((count) => count > 0)
+        const counts = members.map((member) => member.partitions.length).filter((count) => count > 0)
         const total = counts.reduce((sum, count) => sum + count, 0)
         if (state.toLowerCase() !== 'stable' || counts.length < MEMBERS || total !== partitions + PARTITIONS)
           return `${group} is ${state} with ${counts.join('+')} partitions; ${faults.get(group)!.join()}`

@@ -180,6 +180,51 @@ describe('a coordinator during a rollback', () => {
       expect(ownedPartitions).to.deep.equal([{ topic: 't', partitions: [0] }])
     })
 
+    describe('whose leader still has the partition count of the replaced topic', () => {
+      const STALE = ['t', 'other'].map((topic) => ({ topic, partitions: [0, 1] }))
+      let member: ClassicTestMember
+      beforeEach(() => {
+        member = new ClassicTestMember(fixture, 'a')
+        replaceTopic()
+        finish()
+      })
+
+      async function assign(assignedPartitions: typeof BOTH, protocol = 'sticky') {
+        const { generationId, memberId } = await fixture.time.result(member.join(owning([], protocol)))
+        const assignment = writeConsumerAssignment({ assignedPartitions, userData: Uint8Array.of(1) })
+        const identity = { groupId: 'g', generationId, memberId, groupInstanceId: null }
+        const request = { ...identity, protocolType: null, protocolName: null, assignments: [{ memberId, assignment }] }
+        const synced = valueOf(await fixture.time.result(fixture.groups.sync(request, member.client)))
+        const read = valueOf(readConsumerAssignment(synced.assignment))
+        expect([...read.userData!]).to.deep.equal([1])
+        return read.assignedPartitions
+      }
+
+      it('assigns no partition that the point lacks, and leaves other topics alone', async () => {
+        expect(await assign(STALE)).to.deep.equal([BOTH[0], STALE[1]])
+        expect(await assign([{ topic: 't', partitions: [1] }])).to.deep.equal([])
+      })
+
+      it('leaves the assignment of Kafka Streams alone', async () => {
+        expect(await assign(STALE, 'stream')).to.deep.equal(STALE)
+      })
+
+      it('rebalances when such a partition is added again, because the leader would see no change', async () => {
+        await assign(STALE)
+        fixture.setTopic('other', 3)
+        await fixture.failOver()
+        expect(member.heartbeat()).to.equal(undefined)
+        fixture.setTopic('t', 2)
+        expect(member.heartbeat()?.code).to.equal(REBALANCE_IN_PROGRESS)
+        // The next coordinator loads the group as stable.
+        await fixture.failOver()
+        expect(member.heartbeat()?.code).to.equal(REBALANCE_IN_PROGRESS)
+        expect(await assign(STALE)).to.deep.equal(STALE)
+        await fixture.failOver()
+        expect(member.heartbeat()).to.equal(undefined)
+      })
+    })
+
     it('lets a cooperative one revoke only the topic, and commit everything first', async () => {
       const member = new ClassicTestMember(fixture, 'a')
       await rejoin(member, [])
