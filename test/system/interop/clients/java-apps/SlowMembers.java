@@ -41,7 +41,8 @@ public class SlowMembers {
                 try {
                     consumer.commitSync();
                 } catch (RebalanceInProgressException error) {
-                    // Any cooperative rebalance can cause this. The next commit includes these records.
+                    // A cooperative consumer polls records during any rebalance, and then throws this without a request.
+                    if (!group.contains("cooperative")) System.out.println(group + " error " + error);
                 } catch (KafkaException error) {
                     System.out.println(group + " error " + error);
                 }
