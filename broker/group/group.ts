@@ -15,6 +15,7 @@ export interface Group {
   readonly emptySinceMs: number | undefined
   /** An estimate of the group's memory without its offsets, in bytes. */
   readonly bytes: number
+  readonly hasFranzGoMember: boolean
   /** Returns the subscribed topics, or undefined if the subscriptions cannot be decoded and any topic may be in use. */
   subscribedTopics(): StringSet | undefined
   /**

@@ -13,6 +13,8 @@ export interface SessionMember {
   readonly sessionTimeoutMs: number
   /** See `HELD_CLIENT_ID_PREFIX`. */
   readonly isHeld?: boolean
+  /** Whether the last request came from franz-go. It is not stored, so the next coordinator learns it from a heartbeat. */
+  isFranzGo?: boolean | undefined
   /** The timer that expires the member's session unless another request arrives first. */
   session: Timer | undefined
   /** The abort signal of the connection that carried the last request. Undefined if lost connections are ignored. */
@@ -56,6 +58,7 @@ export class MemberSessions<M extends SessionMember> {
 
   /** Renews the member's session after a request, and watches the connection that carried the request. */
   onRequest(member: M, client: GroupClient): void {
+    member.isFranzGo = client.isFranzGo
     this.#watchConnection(member, client)
     this.renew(member)
   }
@@ -69,6 +72,7 @@ export class MemberSessions<M extends SessionMember> {
 
   /** Starts the longer session timeout that applies while a new member waits in its first JoinGroup. */
   onFirstJoin(member: M, client: GroupClient): void {
+    member.isFranzGo = client.isFranzGo
     this.#watchConnection(member, client)
     this.#expireAfter(member, FIRST_JOIN_MAX_MS, () => {
       this.#deps.onExpired(member, 'timed out')

@@ -10,6 +10,7 @@ export interface GroupClient {
   readonly protocol: 'kafka' | 'grpc'
   readonly principal: Principal
   readonly clientId: string
+  readonly isFranzGo?: boolean | undefined
   /** The client's address without the port. */
   readonly host: string
   /**

@@ -142,6 +142,9 @@ export class ClassicGroup implements Group, ClassicGroupView {
   get bytes(): number {
     return GROUP_BYTES + stringBytes(this.#protocolType) + this.members.bytes + this.#history.bytes
   }
+  get hasFranzGoMember(): boolean {
+    return this.members.all.some(({ isFranzGo }) => isFranzGo)
+  }
   get generation(): number {
     return this.#generation
   }

@@ -336,6 +336,9 @@ export class ConsumerGroup implements Group {
     return next !== member.current && next.state === MemberState.stable
   }
 
+  get hasFranzGoMember(): boolean {
+    return this.#liveness.hasFranzGoMember
+  }
   isDisconnected({ id }: ConsumerMember): boolean {
     return this.#liveness.isDisconnected(id)
   }

@@ -135,6 +135,10 @@ export class MemberLiveness {
     return this.#live.get(memberId)?.connection?.aborted === true
   }
 
+  get hasFranzGoMember(): boolean {
+    return [...this.#live.values()].some(({ isFranzGo }) => isFranzGo)
+  }
+
   remove(memberId: string): void {
     const live = this.#live.get(memberId)
     if (live === undefined) return

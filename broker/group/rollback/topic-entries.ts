@@ -14,6 +14,7 @@ export interface TopicGroupEntry {
   readonly offset?: OffsetEntry | null | undefined
   readonly page?: SharePage | null | undefined
   readonly queue?: QueueEntry | null | undefined
+  readonly hasFranzGoMember?: boolean | undefined
 }
 
 interface OffsetEntry extends Pick<CommittedOffset, 'offset' | 'leaderEpoch' | 'metadata'> {

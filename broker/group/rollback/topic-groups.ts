@@ -47,10 +47,22 @@ export class TopicGroups {
     const ofQueues = [...shares.ids].flatMap((id) => [...queueEntries(id, shares.get(id)!.states, topicId, count)])
     const all = [
       ...offsets.find((committed) => committed.topicId === topicId).map((record) => this.#liveEntry(record)),
-      ...ofQueues.filter(({ page }) => !page || page.kind === PageKind.parked)
+      ...ofQueues.filter(({ page }) => !page || page.kind === PageKind.parked),
+      ...this.#franzGoGroups(topicId).map((group) => ({ group, partition: 0, hasFranzGoMember: true }))
     ]
     const [entries = [], ...rest] = splitEntries(all.slice(skip))
     return { entries, hasMore: rest.length > 0 }
+  }
+
+  #franzGoGroups(topicId: string): readonly string[] {
+    const { context, groups, shares } = this.#deps
+    const { deletedTopics, topics } = context.image()
+    const name = (topics.get(topicId) ?? deletedTopics.get(topicId)?.topic)?.name ?? ''
+    const queues = [...shares.ids].map((id) => shares.get(id)!)
+    return [
+      ...[...groups.all].filter((group) => group.hasFranzGoMember && group.subscribedTopics()?.has(name)),
+      ...queues.filter((queue) => queue.hasFranzGoMember && queue.isSubscribedTo(topicId))
+    ].map(({ id }) => id)
   }
 
   #liveEntry(record: OffsetRecord): TopicGroupEntry {

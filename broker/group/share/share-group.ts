@@ -101,6 +101,10 @@ export class ShareGroup {
     return false
   }
 
+  get hasFranzGoMember(): boolean {
+    return [...this.#members.values()].some(({ isFranzGo }) => isFranzGo)
+  }
+
   /** May contain duplicates. */
   get subscribedTopics(): readonly string[] {
     return [...this.#subscriptions.values()].flatMap(({ topicNames }) => topicNames)

@@ -281,6 +281,7 @@ class ClientConnection implements ConnectionHandlers, ConnectionContext {
   readonly boundary: ErrorBoundary
   readonly memory: ClientMemory
   clientId = ''
+  isFranzGo = false
   readonly listener: string
   readonly requiresSasl: boolean
   exchange: SaslExchange | undefined

@@ -48,6 +48,8 @@ export interface ConnectionContext {
   readonly fileRangeBytesMin?: number | undefined
   /** The client id from the most recent request header, or empty if the header had none. */
   clientId: string
+  /** True if ApiVersions had the software name of franz-go, which rejects a topic that was rolled back. */
+  isFranzGo?: boolean
   /** True if the client has presented a certificate signed by a trusted CA. */
   readonly hasClientCertificate: boolean
   /** The SASL exchange in progress, if any. */
@@ -349,13 +351,16 @@ function closeConnection({ apiKey, version, clientId }: RequestHeader, reason: s
 /** Java clients 3.3 to 3.7 cannot connect if a supported feature has minimum version 0 (KAFKA-17011). */
 const ZERO_MINIMUM_FROM = 4
 
+const FRANZ_GO_SOFTWARE_NAME = 'kgo'
+
 /** Creates the ApiVersions handler, which advertises exactly the public APIs that have a handler. */
 function versionsHandler(handlers: readonly ApiHandler[], deps: DispatchDependencies): ApiHandler {
   const apiKeys = [...handlers.map(({ api }) => api), apiVersions as unknown as Api]
     .filter(({ isPrivate }) => isPrivate !== true)
     .sort((a, b) => a.key - b.key)
     .map(({ key, listedFrom, last }) => ({ apiKey: key, minVersion: listedFrom, maxVersion: last }))
-  return handler(apiVersions, (_request, { version }) => {
+  return handler(apiVersions, ({ clientSoftwareName }, { client, version }) => {
+    client.isFranzGo = clientSoftwareName === FRANZ_GO_SOFTWARE_NAME
     const features = deps.features?.()
     const supportedFeatures = (features?.supportedFeatures ?? []).filter(
       ({ minVersion }) => minVersion > 0 || version >= ZERO_MINIMUM_FROM

@@ -47,8 +47,9 @@ const MANY_COORDINATORS_FROM = 4
 
 /** Returns the client details that the group coordinator needs. */
 export function groupClient({ client }: RequestContext): GroupClient {
-  const { clientId, peer, principal, signal } = client
-  return { protocol: 'kafka', principal, clientId, host: peer, signal, hasReconnected: () => client.hasReconnected() }
+  const { clientId, isFranzGo, peer, principal, signal } = client
+  const hasReconnected = () => client.hasReconnected()
+  return { protocol: 'kafka', principal, clientId, isFranzGo, host: peer, signal, hasReconnected }
 }
 
 export function groupHandlers(deps: GroupDependencies): readonly ApiHandler[] {

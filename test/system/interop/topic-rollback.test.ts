@@ -6,6 +6,7 @@ import type { LocalCluster } from '../../../src/cli/local/local-cluster.ts'
 import { repoPath } from '../../support/paths.ts'
 import { scratch } from '../../support/scratch.ts'
 import {
+  checkRestart,
   checkRollback,
   CLIENT_LOGS,
   runMembers,
@@ -83,4 +84,10 @@ describe('interop: a topic rollback repeats nothing of another topic, and skips 
 
   for (const [title, scenario] of Object.entries(SCENARIOS))
     it(title, () => checkRollback(cluster!, clients, scenario, newDir))
+
+  it('with default members of franz-go, which report an error until they are restarted', async function () {
+    const found = await go(variantsOf('default'))
+    if ('missing' in found) return skip(this, found.missing)
+    await checkRestart(cluster!, found, newDir())
+  })
 })

@@ -52,7 +52,8 @@ export async function forecastRollback(deps: RestoreDependencies, query: PlanQue
   const isComparable = last !== undefined && continues(last, original)
   const liveEndOffsets = live && isComparable ? await readEndOffsets(deps, live) : undefined
   const bounds = { ...boundsOf(original), isComparable, liveEndOffsets }
-  const { changed, groups, lostShards, memberless, streams } = await forecastShards(deps, query, bounds, last?.id)
+  const found = await forecastShards(deps, query, bounds, last?.id)
+  const { changed, franzGo, groups, lostShards, memberless, streams } = found
   const listed = withinLimits(groups.filter(({ group }) => isVisible(query, group)))
   const messages = {
     'other-records':
@@ -74,6 +75,10 @@ export async function forecastRollback(deps: RestoreDependencies, query: PlanQue
       streams.length > 0 &&
       'Kafka Streams loses all of its partitions and repeats uncommitted records of its other topics, so stop these ' +
         `applications first: ${namesOf(query, streams)}`,
+    'franz-go':
+      franzGo.length > 0 &&
+      'franz-go rejects the restored topic with UNKNOWN_TOPIC_ID until it is restarted, so stop the members of these ' +
+        `groups first, or restart them afterward: ${namesOf(query, franzGo)}`,
     jobs:
       groups.some(({ kind, repeated }) => kind === 'queue' && repeated !== 0) &&
       'jobs that were canceled or have died since the point run again',
@@ -129,18 +134,22 @@ async function forecastShards(
   const forecasts = []
   const memberless = new StringSet()
   const streams = new StringSet()
+  const franzGo = new StringSet()
   for (let shard = 0; shard < countShards(deps.image()); shard++) {
     const atPoint = await readPointGroups(query, shard)
     if (atPoint === undefined) lostShards.push(shard)
     const current = currentId === undefined ? [] : await readLiveGroups(deps, currentId, shard)
     for (const { group, offset } of current) if (offset?.isMemberless === true) memberless.add(group)
     for (const { group, offset } of current) if (offset?.isStreams === true) streams.add(group)
-    forecasts.push(forecastGroups(atPoint ?? [], current, bounds))
+    for (const { group, hasFranzGoMember } of current) if (hasFranzGoMember === true) franzGo.add(group)
+    const positions = current.filter(({ hasFranzGoMember }) => hasFranzGoMember !== true)
+    forecasts.push(forecastGroups(atPoint ?? [], positions, bounds))
   }
   const groups = forecasts.flatMap((one) => one.groups).sort((a, b) => byText(a.group, b.group))
   return {
     groups,
     changed: forecasts.flatMap((one) => one.changed),
+    franzGo: [...franzGo].sort(byText),
     lostShards,
     memberless: [...memberless].sort(byText),
     streams: [...streams].sort(byText)

@@ -263,3 +263,53 @@ export async function checkRollback(
     await Promise.all(stops.map((stop) => stop()))
   }
 }
+
+/**
+ * Checks a client that rejects the restored topic. The dry run must name its groups, and its members must report the
+ * error, keep processing the other topic, and resume at the restored offsets when a `restart` record restarts them.
+ */
+export async function checkRestart(cluster: LocalCluster, client: SlowClient, directory: string): Promise<void> {
+  await using weir = await connect({ bootstrap: cluster.bootstrap })
+  const { admin } = weir
+  const rolledBack = new WrittenTopic(weir, 'rejected')
+  const steady = new WrittenTopic(weir, 'rejected-other')
+  const topic = rolledBack.name
+  const topics = [topic, steady.name]
+  const groups = client.variants.map((variant) => `${topic}-${variant}`).sort()
+  const output = new Map(groups.map((group) => [group, [] as string[]]))
+  const onLine = (group: string, line: string) => void output.get(group)!.push(line)
+  const printed = (starts: readonly string[]) =>
+    within(WAIT_MS, () => {
+      const late = groups.filter((group) => !starts.every((one) => output.get(group)!.some((at) => at.startsWith(one))))
+      return Promise.resolve(late.length > 0 ? `${late.join()} have not printed ${starts.join()}` : undefined)
+    })
+
+  await admin.createTopics(topics.map((name) => ({ name, partitions: PARTITIONS })))
+  await rolledBack.write('good', RECORDS_AT_POINT)
+  for (const group of groups) await admin.resetGroup(group, RESTORED_OFFSET, { partitions: [{ topic }], execute: true })
+  const { timeMs: atMs } = await admin.backUpNow()
+  const atPoint = structuredClone(rolledBack.values)
+  const bootstrap = cluster.kafkaBootstrap[0]!
+  const stop = await client.start({ bootstrap, topics, groups, directory, onRecord: onLine, onError: onLine })
+  try {
+    await printed(await rolledBack.write('bad', 1))
+    for (const lines of output.values()) lines.length = 0
+    const { warnings } = await admin.rollbackTopic(topic, { atMs, validateOnly: true })
+    await admin.rollbackTopic(topic, { atMs })
+    await admin.waitForRestore({ topic, timeoutMs: WAIT_MS })
+    rolledBack.values = atPoint
+    await rolledBack.write('new', RECORDS_AFTER_ROLLBACK)
+    await printed(['UNKNOWN_TOPIC_ID'])
+    await printed(await steady.write('tick', 1))
+    const recordsOf = (group: string) => output.get(group)!.filter((line) => line.startsWith(`${topic}/`))
+    expect(groups.flatMap(recordsOf), 'the records before the restart').to.deep.equal([])
+
+    await steady.write('restart', 1, 1)
+    await printed(rolledBack.values.map((values) => values.at(-1)!))
+    for (const group of groups)
+      expect(faultsOfRolledBack(recordsOf(group), [[], []], rolledBack.values), group).to.deep.equal([])
+    expect(warnings.find(({ code }) => code === 'franz-go')?.message ?? 'no warning').to.contain(groups.join(', '))
+  } finally {
+    await stop()
+  }
+}

@@ -88,6 +88,7 @@ export class TestClient implements GroupClient {
   readonly clientId: string
   readonly protocol: GroupClient['protocol']
   readonly host = '127.0.0.1'
+  isFranzGo = false
   readonly #connection = new AbortController()
   #hasReconnected = false
 

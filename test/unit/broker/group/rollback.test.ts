@@ -19,6 +19,7 @@ import type { TopicGroupEntry } from '../../../../src/lib/rpc/messages.ts'
 import { ClassicTestMember, formGroup } from './classic-test-member.ts'
 import { settleMembers, TestMember } from './consumer-test-member.ts'
 import { CoordinatorFixture, SETTINGS, TestClient } from './coordinator-fixture.ts'
+import { ShareTestMember } from './share-test-member.ts'
 
 const NEW_ID = 'a'.repeat(32)
 const ROLLBACK = { kind: 'topicRollback', topicId: NEW_ID, formerIds: [] } as const
@@ -121,6 +122,23 @@ describe('a coordinator during a rollback', () => {
     expect(valueOf(await fetch(false))[0]).to.include({ offset: 3 })
     const reset = await fixture.groups.resetShareStates('q', [{ topic: 't', partition: 0, offset: 9 }], NODE)
     expect(valueOf(reset)[0]!.fault?.code).to.equal(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS)
+  })
+
+  it('reports the groups in which franz-go subscribes to the topic, also without offsets and after a failover', async () => {
+    const classic = new ClassicTestMember(fixture, 'classic', { groupId: 'classic' })
+    const consumer = new TestMember(fixture, 'consumer', { groupId: 'consumer' })
+    const elsewhere = new TestMember(fixture, 'elsewhere', { groupId: 'elsewhere', subscribedTopicNames: ['other'] })
+    const share = new ShareTestMember(fixture, 'share')
+    for (const { client } of [classic, consumer, elsewhere, share]) client.isFranzGo = true
+    await fixture.time.result(classic.join())
+    for (const member of [consumer, elsewhere, new TestMember(fixture, 'java', { groupId: 'java' })])
+      valueOf(await member.join())
+    valueOf(await share.send({ subscribedTopicNames: ['t'] }))
+    const named = async () => (await read(replacedTopicId)).flatMap((one) => (one.hasFranzGoMember ? one.group : []))
+    expect(await named()).to.have.members(['classic', 'consumer', 'g'])
+    await fixture.failOver()
+    valueOf(await consumer.send({ groupId: 'consumer' }))
+    expect(await named()).to.include('consumer')
   })
 
   describe('with classic members', () => {
