@@ -13,6 +13,21 @@ export function joinedEpochOf(epochs: JoinedEpochs | undefined, { partition, top
   return epochs?.get(topic)?.get(partition) ?? 0
 }
 
+/**
+ * Returns the name of a topic that was rolled back after the open transaction had added one of its partitions. The
+ * leader epochs of a restored topic exceed those of every earlier topic.
+ */
+export function findRolledBackTopic(image: MetadataImage, state: TransactionState): string | undefined {
+  if (state.status !== 'Ongoing') return undefined
+  for (const [topic, partitions] of state.partitions) {
+    const { restored, rollback } = topicByName(image, topic) ?? {}
+    if (rollback === undefined || restored === undefined) continue
+    for (const partition of partitions)
+      if (joinedEpochOf(state.joinedEpochs, { topic, partition }) < restored.leaderEpoch) return topic
+  }
+  return undefined
+}
+
 /** Returns the epoch of each of `partitions`, or undefined if the topic has none. */
 export function listJoinedEpochs(
   epochs: JoinedEpochs | undefined,

@@ -8,10 +8,12 @@ import { err, errFrom, ErrorCode, fault, ok, type Fault, type Result } from '../
 import { supports } from '../../src/lib/base/features.ts'
 import type { ProducerIdAndEpoch } from '../../src/lib/base/producer-id-and-epoch.ts'
 import type { TopicPartition } from '../../src/lib/base/topic-partition.ts'
+import type { MetadataChanges } from '../../src/lib/metadata/changes.ts'
+import type { MetadataImage } from '../../src/lib/metadata/image.ts'
 import type { IdAdmission, LimitedShard } from '../coordinator/id-limit.ts'
 import type { Shard, ShardContext, ShardWrite } from '../coordinator/shard.ts'
 import { CommitGate, type CommitHold } from './commit-gate.ts'
-import { joinedEpochOf, newJoinedEpochs, withJoinedEpochs } from './joined-epochs.ts'
+import { findRolledBackTopic, joinedEpochOf, newJoinedEpochs, withJoinedEpochs } from './joined-epochs.ts'
 import type { MarkerWriter } from './markers.ts'
 import { isOpen, TransactionIds, type TransactionEntry } from './transaction-ids.ts'
 import type { TransactionRecord, TransactionState } from './transaction-records.ts'
@@ -93,6 +95,7 @@ export class TransactionShard implements Shard<TransactionRecord> {
       if (lost === undefined) this.#onStateChanged(transaction)
       else this.#retire(transaction, lost)
     }
+    this.#abortRolledBack()
     every(this.#context.timers, EXPIRY_CHECK_MS, () => this.#expire())
   }
 
@@ -120,8 +123,27 @@ export class TransactionShard implements Shard<TransactionRecord> {
     this.#commits.open()
   }
 
-  metadataChanged(): void {
-    /* The marker writer looks up partition leaders on every attempt. */
+  metadataChanged({ changedTopicIds }: MetadataChanges, previous: MetadataImage, next: MetadataImage): void {
+    const isNewRollback = (id: string) => !previous.topics.has(id) && next.topics.get(id)?.rollback !== undefined
+    if ([...changedTopicIds].some(isNewRollback)) this.#abortRolledBack()
+  }
+
+  #abortRolledBack(): void {
+    for (const transaction of this.#transactions.values()) {
+      const aborted = this.#abortIfRolledBack(transaction)
+      if (aborted !== undefined) this.#context.spawn(aborted)
+    }
+  }
+
+  /** Aborts a transaction that has lost records to a rollback, because it could commit only the rest. */
+  #abortIfRolledBack(transaction: TransactionEntry): Promise<Result<undefined>> | undefined {
+    const topic = findRolledBackTopic(this.#context.image(), transaction.state)
+    if (topic === undefined) return undefined
+    this.#context.logger.info('aborting a transaction whose topic was rolled back', {
+      transactionalId: transaction.id,
+      topic
+    })
+    return this.#abort(transaction)
   }
 
   /**
@@ -427,6 +449,9 @@ export class TransactionShard implements Shard<TransactionRecord> {
     const { state } = transaction
     const nextId = end.bumpsEpoch && isEpochExhausted(state) ? await this.#deps.newProducerId() : ok(undefined)
     if (!nextId.ok) return nextId
+    const aborting = end.isCommitted ? this.#abortIfRolledBack(transaction) : undefined
+    const aborted = aborting && (await aborting)
+    if (aborted?.ok === false) return aborted
     const next = prepareEndTxn(id, transaction.state, end, this.#context.clock.wallMs(), nextId.value)
     if (!next.ok) return next
     return this.#producerAfter(

@@ -10,6 +10,7 @@ import { TransactionShard } from '../../../../broker/transaction/transaction-sha
 import { initialState } from '../../../../broker/transaction/transitions.ts'
 import { OPEN_ACCESS } from '../../../../src/lib/access/authorizer.ts'
 import { err, errFrom, errorName, ok, valueOf, type Result } from '../../../../src/lib/base/error-code.ts'
+import { FEATURE_LEVELS } from '../../../../src/lib/base/features.ts'
 import { NODE } from '../../../../src/lib/base/principal.ts'
 import type { ProducerIdAndEpoch } from '../../../../src/lib/base/producer-id-and-epoch.ts'
 import { seededRandom } from '../../../../src/lib/base/seeded-random.ts'
@@ -37,7 +38,7 @@ function elected(append = (): Result<number> => ok(1), records: readonly Metadat
   const delta = new MetadataDelta(EMPTY_IMAGE)
   for (const record of [...topic(TOPIC_ID, TRANSACTIONS_TOPIC, [1]), ...records]) delta.replay(record)
   delta.replay({ kind: 'config', scope: 'topic', name: TOPIC_ID, ...COORDINATOR_POLICY })
-  const image = delta.apply(1)
+  let image = delta.apply(1)
   const commits: boolean[] = []
   let nextId = NEXT.producerId
   const runtime = new CoordinatorRuntime<TransactionRecord, TransactionShard>({
@@ -82,8 +83,16 @@ function elected(append = (): Result<number> => ok(1), records: readonly Metadat
     lead(new Uint8Array(0), 0)
     return loaded()
   }
+  const apply = (changes: readonly MetadataRecord[], tellsShards = true) => {
+    const previous = image
+    const next = new MetadataDelta(previous)
+    for (const record of changes) next.replay(record)
+    image = next.apply(previous.offset + 1)
+    if (tellsShards) runtime.metadataChanged(next, previous, image)
+  }
   return {
     time,
+    apply,
     commits,
     lead,
     loaded,
@@ -161,6 +170,72 @@ describe('the joined epoch of a partition', () => {
     await shard.end(ID, { ...NEXT, isCommitted: true, bumpsEpoch: false })
     await time.settle()
     expect(shard.describe(ID)).not.to.have.property('joinedEpochs')
+  })
+})
+
+describe('a transaction whose topic is replaced', () => {
+  const OLD_ID = '2'.repeat(32)
+  const topicId = '3'.repeat(32)
+  const BEFORE = [{ kind: 'featureLevel', level: FEATURE_LEVELS.rollback } as const, ...topic(OLD_ID, 't', [1])]
+  const RESTORE: readonly MetadataRecord[] = [
+    { kind: 'removeTopic', topicId: OLD_ID },
+    ...topic(topicId, 't', [1]).map((one) => (one.kind === 'partition' ? { ...one, leaderEpoch: 9 } : one)),
+    { kind: 'topicRestore', topicId, leaderEpoch: 9, startOffsets: [0], endOffsets: [0] }
+  ]
+  const rollback = (isPending: boolean): readonly MetadataRecord[] => [
+    ...RESTORE,
+    { kind: 'topicRollback', topicId, replacedTopicId: OLD_ID, formerIds: [], startedAtMs: 0, isPending }
+  ]
+
+  async function begin(records: readonly MetadataRecord[] = BEFORE, append?: () => Result<number>) {
+    const fixture = elected(append, records)
+    const shard = fixture.openLog()
+    const producer = valueOf(await shard.initialize(ID, TIMEOUT_MS, undefined))
+    await shard.addPartitions(ID, producer, [PARTITION])
+    const commit = async () => {
+      const ended = await shard.end(ID, { ...producer, isCommitted: true, bumpsEpoch: false })
+      await fixture.time.settle()
+      return ended.ok ? 'committed' : errorName(ended.fault.code)
+    }
+    return { ...fixture, shard, commit }
+  }
+
+  it('is aborted as soon as the coordinator sees the rollback', async () => {
+    const { apply, commit, commits, time } = await begin()
+    apply(rollback(true))
+    await time.settle()
+    expect([[...commits], await commit()]).to.deep.equal([[false], 'PRODUCER_FENCED'])
+  })
+
+  it('cannot commit before the shard is told, or while the abort cannot be written', async () => {
+    let isWritable = true
+    const { apply, commit, commits } = await begin(BEFORE, () =>
+      isWritable ? ok(1) : err('NOT_ENOUGH_REPLICAS', 'the ISR is too small')
+    )
+    apply(rollback(true), false)
+    isWritable = false
+    expect(await commit()).to.equal('COORDINATOR_NOT_AVAILABLE')
+    isWritable = true
+    expect([await commit(), commits]).to.deep.equal(['PRODUCER_FENCED', [false]])
+  })
+
+  for (const isEarlier of [true, false]) {
+    it(`is ${isEarlier ? 'aborted' : 'kept'} by the next coordinator if it wrote ${isEarlier ? 'before' : 'after'} the rollback`, async () => {
+      const after = [...BEFORE, ...rollback(false)]
+      const value = (await begin(isEarlier ? BEFORE : after)).shard.describe(ID)!
+      const { lead, loaded, time } = elected(undefined, after)
+      lead(buildBatch([{ ...transactionCodec.encode({ transactionalId: ID, value }), headers: [], timestamp: 0 }]), 1)
+      await time.advance(100)
+      expect(loaded().describe(ID)!.status).to.equal(isEarlier ? 'CompleteAbort' : 'Ongoing')
+    })
+  }
+
+  it('still commits after a plain deletion, as in Kafka, even if a restore has taken the name', async () => {
+    for (const records of [RESTORE.slice(0, 1), RESTORE]) {
+      const { apply, commit } = await begin()
+      apply(records)
+      expect(await commit()).to.equal('committed')
+    }
   })
 })
 

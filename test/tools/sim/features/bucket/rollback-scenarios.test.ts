@@ -323,23 +323,32 @@ describe('a rollback', function () {
       expect(await contents(weir, 't')).to.deep.equal(['t-0@0=kept', 't-0@1=new'])
     }))
 
-  it('lets an open transaction commit what it writes afterward', () =>
-    restoreScenario(ONE, async ({ weir, world }) => {
-      await weir.admin.createTopic({ name: 't', partitions: 1 })
-      await produce(weir, 't', ['kept'], 0)
-      await using producer = weir.producer({ transactionalId: 'x' })
-      await producer.transaction(async (transaction) => {
-        await transaction.send({ topic: 't', value: 'open at the point' })
-        const { timeMs: atMs } = await weir.admin.backUpNow()
+  for (const writesAgain of [false, true]) {
+    it(`aborts a transaction that wrote to the topic before${writesAgain ? ' and after' : ''} it, and no other`, () =>
+      restoreScenario(ONE, async ({ weir, world }) => {
+        for (const name of ['t', 'other']) await weir.admin.createTopic({ name, partitions: 1 })
+        await produce(weir, 't', ['kept'], 0)
+        await using producer = weir.producer({ transactionalId: 'x' })
+        await using bystander = weir.producer({ transactionalId: 'y' })
+        await bystander.transaction(async (spared) => {
+          await spared.send({ topic: 'other', value: 'spared' })
+          const outcome = producer.transaction(async (transaction) => {
+            await transaction.send({ topic: 't', value: 'open at the point' })
+            const { timeMs: atMs } = await weir.admin.backUpNow()
+            await world.sleep(2_000)
+            for (const topic of ['t', 'other']) await transaction.send({ topic, value: 'half' })
+            await rollBack(weir, { atMs })
+            if (writesAgain) await transaction.send({ topic: 't', value: 'late' })
+          })
+          expect(await outcome.then(() => 'committed', String)).to.match(/cannot be committed|epoch/)
+          await spared.send({ topic: 't', value: 'spared' })
+        })
+        await producer.transaction((transaction) => transaction.send({ topic: 't', value: 'next' }))
         await world.sleep(2_000)
-        await transaction.send({ topic: 't', value: 'discarded' })
-        await rollBack(weir, { atMs })
-        await transaction.send({ topic: 't', value: 'late' })
-      })
-      await producer.transaction((transaction) => transaction.send({ topic: 't', value: 'next' }))
-      await world.sleep(2_000)
-      expect((await contents(weir, 't')).map((one) => one.split('=')[1])).to.deep.equal(['kept', 'late', 'next'])
-    }))
+        const values = async (topic: string) => (await contents(weir, topic)).map((one) => one.split('=')[1])
+        expect([await values('t'), await values('other')]).to.deep.equal([['kept', 'spared', 'next'], ['spared']])
+      }))
+  }
 
   it('keeps the ids of the restored records, and forgets those of the discarded ones', () =>
     restoreScenario(ONE, async ({ weir, world }) => {
