@@ -196,7 +196,7 @@ export class GroupCoordinator {
     const shard = this.#authorizeAndFindShard(client.principal, actionOf('Groups/Join'), request.groupId)
     return callShard(
       shard,
-      ({ groups, staleMembers }) => groups.heartbeat(request, client) ?? staleMembers.afterHeartbeat(request),
+      ({ groups, staleMembers }) => staleMembers.afterHeartbeat(request, groups.heartbeat(request, client)),
       asFault
     )
   }

@@ -5,7 +5,7 @@
 //
 // Nothing is stored. After a failover, the next coordinator marks all members again.
 
-import { fault, ok, type Fault, type Result } from '../../../src/lib/base/error-code.ts'
+import { ErrorCode, fault, ok, type Fault, type Result } from '../../../src/lib/base/error-code.ts'
 import { StringMap, StringSet } from '../../../src/lib/base/string-map.ts'
 import { topicByName, type MetadataImage, type TopicImage } from '../../../src/lib/metadata/image.ts'
 import { isRollbackPending } from '../../../src/lib/metadata/rollback.ts'
@@ -32,8 +32,13 @@ interface Mark {
   readonly sessionTimeoutMs: number
   /** When the member was told to rejoin, unless it has done so since. */
   askedMs?: number | undefined
-  /** Whether it has rejoined, and whether it has then received an assignment without the topic. */
+  /** Whether it has rejoined, and whether it has then been sent an assignment without the topic. */
   stage?: 'rejoined' | 'withheld'
+  /**
+   * True if its next join will show whether it has applied that assignment, whose response can be lost. Either it claimed
+   * partitions of the topic when it rejoined, or it has sent a heartbeat since the sync.
+   */
+  canProve?: boolean
   /** A client can keep fetching after its removal, so it counts as stale for as long as a silent one would. */
   removedMs?: number
 }
@@ -147,23 +152,28 @@ export class StaleMembers {
 
   // ---- classic protocol -------------------------------------------------------------------------------------
 
-  /** Returns the error for a heartbeat that the group has accepted. It is repeated, because clients can drop one. */
-  afterHeartbeat(member: Member): Fault | undefined {
+  /** Returns the error for a heartbeat, given that of the group. It is repeated, because clients can drop one. */
+  afterHeartbeat(member: Member, error: Fault | undefined): Fault | undefined {
     const marks = this.#marksOf(member)
-    if (marks.length === 0) return undefined
+    // The first member that rejoins starts a rebalance, which must not keep the others from their proof.
+    if (error === undefined || error.code === ErrorCode.REBALANCE_IN_PROGRESS)
+      for (const { mark } of marks) if (mark.stage === 'withheld') mark.canProve = true
+    if (error !== undefined || marks.length === 0) return error
     const nowMs = this.#context.clock.monotonicMs()
     const isOverdue = marks.some(({ mark }) => nowMs - (mark.askedMs ??= nowMs) > mark.rebalanceTimeoutMs)
     return isOverdue ? this.#remove(member) : REJOIN
   }
 
-  /** A join that lists no partition proves nothing before a sync without them: kafka-python keeps its positions. */
+  /** A join that lists no partition proves nothing before it has received a sync without them: kafka-python keeps its positions. */
   beforeJoin(request: ClassicJoinRequest): Fault | undefined {
     if (this.#marksOf(request).every(({ mark }) => mark.removedMs !== undefined)) return undefined
-    const unproven = this.#marksOf(request).filter(({ mark }) => mark.stage !== 'withheld')
-    this.unmark(request, new Set([...ownedTopics(request), ...unproven.map(({ topic }) => topic)]))
+    const unproven = this.#marksOf(request).filter(({ mark }) => mark.stage !== 'withheld' || mark.canProve !== true)
+    const owned = ownedTopics(request)
+    this.unmark(request, new Set([...owned, ...unproven.map(({ topic }) => topic)]))
     const marks = this.#marksOf(request)
-    if (marks.some(({ mark }) => mark.stage === 'withheld')) return this.#remove(request)
-    for (const { mark } of marks) Object.assign(mark, { askedMs: undefined, stage: 'rejoined' })
+    if (marks.some(({ mark, topic }) => mark.stage === 'withheld' && owned.has(topic))) return this.#remove(request)
+    for (const { mark, topic } of marks)
+      Object.assign(mark, { askedMs: undefined, stage: 'rejoined', canProve: owned.has(topic) })
     return undefined
   }
 

@@ -173,6 +173,7 @@ describe('a coordinator during a rollback', () => {
       expect([codes, await countStale()]).to.deep.equal([[REBALANCE_IN_PROGRESS, REBALANCE_IN_PROGRESS], 3])
       await members[1]!.send()
       valueOf(await members[1]!.sync())
+      expect(members[1]!.heartbeat()?.code).to.equal(REBALANCE_IN_PROGRESS)
       expect((await members[1]!.send()).fault).to.equal(undefined)
       expect([members[1]!.heartbeat(), await countStale()]).to.deep.equal([undefined, 2])
       await fixture.time.advance(10_001)
@@ -187,6 +188,51 @@ describe('a coordinator during a rollback', () => {
       expect([member.heartbeat()?.code, await countStale()]).to.deep.equal([REBALANCE_IN_PROGRESS, 1])
       expect(await rejoin(member, [])).to.deep.equal(['t', 'other'])
       expect([member.heartbeat(), await countStale()]).to.deep.equal([undefined, 0])
+    })
+
+    it('withholds the topic again if no heartbeat shows that the assignment has arrived', async () => {
+      const member = new ClassicTestMember(fixture, 'a')
+      await rejoin(member, [])
+      replaceTopic()
+      expect(member.heartbeat()?.code).to.equal(REBALANCE_IN_PROGRESS)
+      await rejoin(member, [])
+      const outdated = { groupId: 'g', memberId: member.memberId, groupInstanceId: null, generationId: 0 }
+      expect(fixture.groups.heartbeat(outdated, member.client)?.code).to.equal(ErrorCode.ILLEGAL_GENERATION)
+      expect([await rejoin(member, []), await countStale()]).to.deep.equal([['other'], 1])
+      member.heartbeat()
+      expect([await rejoin(member, []), await countStale()]).to.deep.equal([['t', 'other'], 0])
+    })
+
+    it('needs no heartbeat from a cooperative one that has dropped its claim', async () => {
+      const member = new ClassicTestMember(fixture, 'a')
+      await rejoin(member, [])
+      replaceTopic()
+      await rejoin(member, BOTH)
+      expect([await rejoin(member, BOTH.slice(1)), await countStale()]).to.deep.equal([['t', 'other'], 0])
+    })
+
+    it('finishes with several eager ones, although all but the first hear of it during a rebalance', async () => {
+      const members = ['a', 'b', 'c'].map((name) => new ClassicTestMember(fixture, name))
+      await formGroup(fixture, members)
+      replaceTopic()
+      /** The member `unlucky` rejoins without a heartbeat, because it has lost its last assignment. */
+      const round = async (unlucky?: ClassicTestMember) => {
+        const joins = members.map((member) => {
+          if (member !== unlucky) expect(member.heartbeat()?.code).to.equal(REBALANCE_IN_PROGRESS)
+          return member.send()
+        })
+        await fixture.time.result(Promise.all(joins))
+        await fixture.time.result(Promise.all(members.map((one) => one.sync(one.isLeader ? members : []))))
+        return countStale()
+      }
+      expect(members[0]!.isLeader).to.equal(true)
+      expect([await round(), await round(members[2])]).to.deep.equal([3, 1])
+      members[2]!.heartbeat()
+      await members[2]!.send()
+      expect([members.map((member) => member.heartbeat()), await countStale()]).to.deep.equal([
+        [undefined, undefined, undefined],
+        0
+      ])
     })
 
     it('hides from the leader the claims to partitions that the point lacks', async () => {
@@ -263,7 +309,7 @@ describe('a coordinator during a rollback', () => {
       await rejoin(member, [])
       replaceTopic()
       valueOf(await fixture.groups.withTopicGroups(0, (groups) => groups.install(NEW_ID, [offsetEntry(3)], true)))
-      const revoke = async () => [await rejoin(member, []), await rejoin(member, [])]
+      const revoke = async () => [await rejoin(member, []), member.heartbeat(), await rejoin(member, [])]
       await revoke()
       const commitAt = async (offset: number) => [commitCodeOf(await member.commit(offset)), await countStale()]
       expect(await commitAt(3)).to.deep.equal([0, 0])
@@ -280,7 +326,9 @@ describe('a coordinator during a rollback', () => {
       replaceTopic()
       await install(offsetEntry(3))
       expect(commitCodeOf(await member.commit(9))).to.equal(0)
-      for (let round = 0; round < 2; round++) await rejoin(member, [])
+      await rejoin(member, [])
+      member.heartbeat()
+      await rejoin(member, [])
       await fixture.failOver()
       expect(commitCodeOf(await member.commit(3))).to.equal(0)
       expect((await read(replacedTopicId)).map(({ offset }) => offset?.offset)).to.deep.equal([9])
