@@ -24,6 +24,9 @@ import { ownedTopics, withoutTopics, withOwned } from './classic-partitions.ts'
 const REJOIN = fault('REBALANCE_IN_PROGRESS', 'a topic of the group was rolled back', 'rejoin the group')
 const REMOVED = fault('UNKNOWN_MEMBER_ID', 'a topic of the group was rolled back', 'rejoin the group')
 
+const LOG_INTERVAL_MS = 10_000
+const LOGGED_GROUPS_MAX = 10
+
 type Member = Pick<MemberIdentity, 'groupId' | 'memberId'>
 
 /** The progress of a member. Only members of the classic protocol use the fields. */
@@ -48,6 +51,7 @@ interface MarkedMembers {
   /** Keyed by group and then by member id. */
   readonly groups: StringMap<StringMap<Mark>>
   readonly markedAgain: StringSet
+  loggedMs: number
 }
 
 export class StaleMembers {
@@ -92,7 +96,8 @@ export class StaleMembers {
     return {
       topic: name,
       groups: new StringMap(readers.map((group) => [group.id, newMarks(group)])),
-      markedAgain: new StringSet()
+      markedAgain: new StringSet(),
+      loggedMs: -Infinity
     }
   }
 
@@ -141,11 +146,20 @@ export class StaleMembers {
     if (marked === undefined) return undefined
     const nowMs = this.#context.clock.monotonicMs()
     let count = 0
+    const sample: string[] = []
     for (const [groupId, marks] of marked.groups) {
+      const before = count
       for (const { removedMs = -Infinity, sessionTimeoutMs } of marks.values())
         if (nowMs - removedMs < sessionTimeoutMs) count++
       for (const memberId of newMarks(this.#groups.get(groupId)).keys())
         if (this.isStale({ groupId, memberId }, marked.topic)) count++
+      if (count > before && sample.length < LOGGED_GROUPS_MAX) sample.push(groupId.slice(0, 249))
+    }
+    // The status of a rollback cannot name the groups, because its reader may not be allowed to describe them.
+    if (count > 0 && nowMs - marked.loggedMs >= LOG_INTERVAL_MS) {
+      marked.loggedMs = nowMs
+      const fields = { topic: marked.topic, members: count, groups: sample.join(', ') }
+      this.#context.logger.info('rollback is waiting for group members', fields)
     }
     return count
   }

@@ -83,7 +83,9 @@ export class RunningRestore implements PointSource {
     if (this.#problem !== undefined) problems.unshift(this.#problem)
     const { staleMembers } = this.#installer
     if (staleMembers > 0 && isRollbackPending(image.topics.get(this.#id))) {
-      const message = `the rollback is waiting for ${countText(staleMembers, 'group member')} to revoke the topic's partitions or time out`
+      const message =
+        `the rollback is waiting for ${countText(staleMembers, 'group member')} to revoke the topic's partitions or time out; ` +
+        'for the groups, search the broker logs for "rollback is waiting"'
       problems.push({ code: 'members', message, topic: '' })
     }
     const byTopic = [...groupByKey(complete, ({ topicId }) => topicId)]

@@ -235,6 +235,25 @@ describe('a coordinator during a rollback', () => {
       ])
     })
 
+    it('logs the groups that it is waiting for, at intervals', async () => {
+      const member = new ClassicTestMember(fixture, 'a')
+      await rejoin(member, [])
+      replaceTopic()
+      const logged = async () => {
+        await countStale()
+        return fixture.logger.lines.filter(({ text }) => text.includes('rollback')).map(({ fields }) => fields)
+      }
+      const waiting = { topic: 't', members: 1, groups: 'g' }
+      expect([await logged(), await logged()]).to.deep.equal([[waiting], [waiting]])
+      for (let round = 0; round < 2; round++) {
+        await fixture.time.advance(5_000)
+        member.heartbeat()
+      }
+      expect(await logged()).to.deep.equal([waiting, waiting])
+      await fixture.time.advance(10_001)
+      expect(await logged()).to.have.length(2)
+    })
+
     it('hides from the leader the claims to partitions that the point lacks', async () => {
       const member = new ClassicTestMember(fixture, 'a')
       await rejoin(member, [])
