@@ -15,6 +15,7 @@ interface CallInternals {
     /** The connection. It is undefined once the stream has been destroyed. */
     readonly session: { destroy(): void } | undefined
     readonly writable: boolean
+    readonly destroyed: boolean
     on(event: 'data' | 'close', listener: () => void): void
     pause(): void
     resume(): void
@@ -136,7 +137,8 @@ export function sendWithoutCopy(
   stream.cork()
   stream.write(start)
   stream.write(bulk, (error) => {
-    if (!error) done()
+    // A destroyed stream reports no error, although the socket may still be reading `bulk`.
+    if (!error && !stream.destroyed) done()
   })
   stream.uncork()
 }

@@ -2,6 +2,7 @@
 // responses from the result, so that a small `max_records` does not decompress a batch again for each response.
 
 import { throwIf } from '../../../../src/lib/base/error-code.ts'
+import { free } from '../../../../src/lib/base/free.ts'
 import type { TaskQueue } from '../../../../src/lib/base/task-queue.ts'
 import type { FetchedChunk } from '../../../../src/client/consumer/chunk-queue.ts'
 import { codecOf } from '../../../../src/lib/records/batch.ts'
@@ -26,6 +27,8 @@ export interface RecordList {
   readonly nextOffset: number
   /** Set for an empty list that skips an unreadable batch. */
   readonly notice?: SubscribeNotice
+  /** Call it with `count` once the list has been sent. The lists share a buffer, which the last call frees. */
+  readonly sent?: ((count: number) => void) | undefined
 }
 
 export class ResponseCutter {
@@ -82,7 +85,7 @@ export class ResponseCutter {
       return 0
     }
     throwIf(read.fault)
-    this.#rest = read
+    this.#rest = { ...read, sent: freeWhenSent(read) }
     const charged = Math.min(read.payloadBytes, this.#storedBytesLeft)
     this.#storedBytesLeft -= charged
     return read.payloadBytes - charged
@@ -92,12 +95,20 @@ export class ResponseCutter {
     const all = this.#rest!
     this.#rest = undefined
     if (all.count <= maxRecords) return all
-    const { count, encodedRecords, nextOffset } = all
+    const { count, encodedRecords, nextOffset, sent } = all
     const reader = new WireReader(encodedRecords)
     for (let index = 0; index < maxRecords; index++) skipField(reader, reader.uint32())
     const end = reader.pos
-    this.#rest = { encodedRecords: encodedRecords.subarray(end), count: count - maxRecords, nextOffset }
-    return { encodedRecords: encodedRecords.subarray(0, end), count: maxRecords, nextOffset: readOffset(reader) }
+    this.#rest = { encodedRecords: encodedRecords.subarray(end), count: count - maxRecords, nextOffset, sent }
+    return { encodedRecords: encodedRecords.subarray(0, end), count: maxRecords, nextOffset: readOffset(reader), sent }
+  }
+}
+
+function freeWhenSent({ count, encodedRecords }: RecordList): RecordList['sent'] {
+  let unsent = count
+  return (sentCount) => {
+    unsent -= sentCount
+    if (unsent === 0) free(new Uint8Array(encodedRecords.buffer))
   }
 }
 

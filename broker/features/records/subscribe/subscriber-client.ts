@@ -6,7 +6,7 @@ import { ClusterClient } from '../../../../src/client/cluster/cluster-client.ts'
 import type { ErrorBoundary } from '../../../../src/lib/error-boundary.ts'
 import { topicByName, type MetadataImage, type TopicImage } from '../../../../src/lib/metadata/image.ts'
 import type { Clock, MessageStream, Method, Network, Peer, Random } from '../../../../src/lib/ports.ts'
-import type { GetMetadataRequest, GetMetadataResponse } from '../../../../src/lib/rpc/messages.ts'
+import type { FetchStreamResponse, GetMetadataRequest, GetMetadataResponse } from '../../../../src/lib/rpc/messages.ts'
 import { methods } from '../../../../src/lib/rpc/protos.ts'
 import { topicMetadata } from '../../../../src/lib/rpc/topic-metadata.ts'
 
@@ -74,7 +74,10 @@ class SubscriberNetwork implements Network {
         method.path === methods.data.getMetadata.path
           ? Promise.resolve(this.#describe(request as GetMetadataRequest) as Res)
           : this.#deps.peerAt(address).call(this.#asUser(method), request, timeoutMs),
-      open: (method) => this.#track(this.#deps.peerAt(address).open(this.#asUser(method))),
+      open: (method) => {
+        const stream = this.#deps.peerAt(address).open(this.#asUser(method))
+        return this.#track(stream, method.path === methods.data.fetchStream.path)
+      },
       close: noop
     }
   }
@@ -109,7 +112,7 @@ class SubscriberNetwork implements Network {
   }
 
   /** Runs the stream's handlers inside the boundary, because an error in a client's handler would end the process. */
-  #track<Out, In>(stream: MessageStream<Out, In>): MessageStream<Out, In> {
+  #track<Out, In>(stream: MessageStream<Out, In>, isFetch: boolean): MessageStream<Out, In> {
     const boundary = this.#boundary
     this.#streams.add(stream)
     return {
@@ -120,7 +123,10 @@ class SubscriberNetwork implements Network {
       resume: () => stream.resume(),
       handle: (handlers) => {
         stream.handle({
-          message: boundary.guard((message: In) => handlers.message(message)),
+          borrows: isFetch,
+          message: boundary.guard((message: In) =>
+            handlers.message(isFetch ? (withOwnBatches(message as FetchStreamResponse) as In) : message)
+          ),
           drain: boundary.guard(() => handlers.drain?.()),
           end: boundary.guard(() => handlers.end?.()),
           close: boundary.guard((error) => {
@@ -131,4 +137,9 @@ class SubscriberNetwork implements Network {
       }
     }
   }
+}
+
+/** Gives each partition's batches a buffer of their own, which the subscription frees once it has delivered them. */
+function withOwnBatches({ partitions }: FetchStreamResponse): FetchStreamResponse {
+  return { partitions: partitions.map((result) => ({ ...result, batches: Buffer.from(result.batches) })) }
 }

@@ -3,6 +3,7 @@
 import type { Quotas } from '../../../../src/lib/access/quotas.ts'
 import { withTimeout, yieldToEventLoop } from '../../../../src/lib/base/async.ts'
 import { fault, weirError, WeirError, type Fault } from '../../../../src/lib/base/error-code.ts'
+import { free } from '../../../../src/lib/base/free.ts'
 import type { Lease } from '../../../../src/lib/base/memory/memory-pool.ts'
 import { SUBSCRIBER_SESSION_TIMEOUT_MS } from '../../../../src/lib/base/records-service.ts'
 import type { FetchedChunk } from '../../../../src/client/consumer/chunk-queue.ts'
@@ -260,19 +261,20 @@ export class Subscription {
 
   #respond(chunk: FetchedChunk, list: RecordList): void {
     const { partition } = chunk
-    const { count, encodedRecords, nextOffset } = list
+    const { count, nextOffset } = list
     // Transaction markers and aborted records only advance the position.
     if (count === 0 && chunk.movedFrom === undefined && list.notice === undefined)
       return this.#source.advance(chunk, nextOffset)
     const number = ++this.#number
     this.#member?.deliver(number, partition, list)
     this.#source.advance(chunk, nextOffset)
+    if (nextOffset >= chunk.nextOffset) free(chunk.bytes)
     const notice = list.notice ?? noticeOf(chunk)
     if (notice !== null && notice.previousOffset >= 0) {
       const event = list.notice === undefined ? 'subscription offset out of range' : 'subscription skipped a batch'
       this.#deps.logger.warn(event, { group: this.#options.group, reason: notice.message })
     }
-    this.#send(partitionResponse(number, partition, list, notice), encodedRecords.length)
+    this.#send(partitionResponse(number, partition, list, notice), list)
   }
 
   #announce(assignment: SubscribeAssignment): number {
@@ -281,11 +283,13 @@ export class Subscription {
     return this.#number
   }
 
-  #send(response: SubscribeResponse, recordBytes = 0): void {
+  #send(response: SubscribeResponse, list?: RecordList): void {
+    const recordBytes = list?.encodedRecords.length ?? 0
     const { caller, stream } = this.#subscriber
     this.#sentMs = this.#deps.clock.monotonicMs()
     this.#unsentBytes += recordBytes
     const hasRoom = stream.send(response, () => {
+      list?.sent?.(list.count)
       this.#unsentBytes -= recordBytes
       if (recordBytes > 0 && this.#unsentBytes === 0 && this.#blockedSinceMs !== undefined) this.drained()
     })

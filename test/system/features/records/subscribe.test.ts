@@ -45,6 +45,17 @@ describe('Records.Subscribe', () => {
       expect(methods.records.subscribe.encodeResponse(one).length).to.be.at.most(2 ** 20)
   })
 
+  it('keeps the responses intact that wait for a slow reader while later ones are prepared', async () => {
+    const topic = await filledTopic(600, 3, 10_000)
+    const stream = through(2).subscribe({ topics: [topic], maxRecords: 7, untilEnd: true })
+    stream.call.on('data', () => {
+      stream.call.pause()
+      setTimeout(() => stream.call.resume(), 5)
+    })
+    expect(await stream.received(600)).to.have.members(numbered(600).map((value) => value.padEnd(10_000)))
+    expect(await stream.ended).to.equal(OK)
+  })
+
   it('starts at an offset or a time, and ends at a time', async () => {
     const topic = await newTopic({ partitions: 2, configs: { 'compression.type': 'lz4', 'retention.ms': '-1' } })
     const client = through(1)
