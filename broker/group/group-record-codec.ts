@@ -96,7 +96,8 @@ export const RECORD_FORMATS: readonly RecordFormat[] = [
       epoch: int32,
       metadataHash: int64.tagged(0),
       emptySinceMs: int64.tagged(WEIR_TAG),
-      restoreEpoch: int64.tagged(WEIR_TAG + 1)
+      restoreEpoch: int64.tagged(WEIR_TAG + 1),
+      outsideFetches: list({ clientId: string, topicId: uuid }).tagged(WEIR_TAG + 2)
     }
   },
   {

@@ -98,6 +98,19 @@ export interface EmptySince {
   readonly restoreEpoch?: number | undefined
 }
 
+/** A Kafka client that has fetched an empty group's offsets in a recently rolled back topic. */
+export interface OutsideFetch {
+  readonly clientId: string
+  readonly topicId: string
+}
+
+export interface GroupEpoch extends EmptySince {
+  readonly epoch: number
+  readonly metadataHash: number
+  /** The next epoch starts without any. Needs feature level 5. */
+  readonly outsideFetches?: readonly OutsideFetch[] | undefined
+}
+
 /** A record of `__consumer_offsets`. In every record type, `group` is the group id. */
 export type GroupRecord =
   | ShareRecord
@@ -110,11 +123,7 @@ export type GroupRecord =
     }
   | { readonly kind: 'classicGroup'; readonly group: string; readonly value: ClassicGroupRecord | null }
   /** The group epoch. This record's presence marks the group as a consumer protocol group. */
-  | {
-      readonly kind: 'groupEpoch'
-      readonly group: string
-      readonly value: ({ readonly epoch: number; readonly metadataHash: number } & EmptySince) | null
-    }
+  | { readonly kind: 'groupEpoch'; readonly group: string; readonly value: GroupEpoch | null }
   | {
       readonly kind: 'member'
       readonly group: string

@@ -165,6 +165,8 @@ export interface CommitRequest {
   readonly isClassicOnly?: boolean
   /** True for a gRPC member. Unlike a Kafka consumer, it never takes a position over to a topic's replacement. */
   readonly hasPositionsByTopicId?: boolean
+  /** The id of a Kafka client. */
+  readonly clientId?: string
   readonly offsets: readonly OffsetToCommit[]
 }
 

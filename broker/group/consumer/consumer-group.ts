@@ -33,7 +33,8 @@ import {
   type ConsumerMemberRecord,
   type CurrentAssignment,
   type EmptySince,
-  type GroupRecord
+  type GroupRecord,
+  type OutsideFetch
 } from '../group-records.ts'
 import type { RegexPermissions } from './regex-permissions.ts'
 import type {
@@ -183,9 +184,19 @@ export class ConsumerGroup implements Group {
     return [{ kind: 'groupEpoch', group: this.id, value: { epoch, metadataHash, ...this.#emptyNow() } }]
   }
 
+  get outsideFetches(): readonly OutsideFetch[] {
+    return this.#state.outsideFetches ?? []
+  }
+
+  outsideFetchesRecord(outsideFetches: readonly OutsideFetch[]): GroupRecord {
+    const { emptySince, epoch, metadataHash } = this.#state
+    return { kind: 'groupEpoch', group: this.id, value: { ...emptySince, epoch, metadataHash, outsideFetches } }
+  }
+
   get bytes(): number {
-    const { expressions, members } = this.#state
+    const { expressions, members, outsideFetches } = this.#state
     let bytes = GROUP_BYTES + this.#history.bytes + (members.size > 0 ? ACTIVE_BYTES : 0)
+    if (outsideFetches !== undefined) bytes += cachedHeapBytesOf(outsideFetches)
     for (const member of members.values()) bytes += MEMBER_BYTES + cachedHeapBytesOf(member)
     for (const [text, resolved] of expressions) bytes += stringBytes(text) + cachedHeapBytesOf(resolved)
     return bytes

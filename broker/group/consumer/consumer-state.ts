@@ -4,7 +4,13 @@
 import { StringMap } from '../../../src/lib/base/string-map.ts'
 import { difference, intersection, union, type Partitions } from './partition-sets.ts'
 import { UNASSIGNED } from './reconciliation.ts'
-import type { ConsumerMemberRecord, CurrentAssignment, EmptySince, GroupRecord } from '../group-records.ts'
+import type {
+  ConsumerMemberRecord,
+  CurrentAssignment,
+  EmptySince,
+  GroupRecord,
+  OutsideFetch
+} from '../group-records.ts'
 import type { ShareRecord } from '../share/share-records.ts'
 
 /** A member's durable state. The object is immutable and is replaced on every change. */
@@ -52,6 +58,7 @@ export class ConsumerState {
   /** The group epoch for which the target assignment was computed. */
   assignmentEpoch = 0
   emptySince: EmptySince = {}
+  outsideFetches: readonly OutsideFetch[] | undefined
   readonly members: Map<string, ConsumerMember>
   readonly expressions: Map<string, ResolvedExpression>
   /** An index from instance id to member id, rebuilt lazily after the members change. */
@@ -71,6 +78,7 @@ export class ConsumerState {
         this.epoch = record.value?.epoch ?? 0
         this.metadataHash = record.value?.metadataHash ?? 0
         this.emptySince = record.value ?? {}
+        this.outsideFetches = record.value?.outsideFetches
         return
       case 'targetAssignmentEpoch':
         this.assignmentEpoch = record.value?.assignmentEpoch ?? 0

@@ -17,6 +17,9 @@ import type { StaleMembers } from './stale-members.ts'
 
 /** The rule ends, because it delays the commits of members that only seek. */
 const GUARD_MS = 86_400_000
+/** Later ones are ignored, so that a tool with changing client ids displaces no running consumer. */
+const OUTSIDE_FETCHES_MAX = 100
+const CLIENT_ID_LENGTH_MAX = 249
 
 /** Not retriable, or the client would repeat the commit until it is accepted. */
 const NOT_FETCHED = fault(
@@ -41,7 +44,7 @@ export class CommitGuard {
 
   /** Returns the error for the request's offsets in `topic`. */
   checkCommit(
-    { groupId, hasPositionsByTopicId, memberId }: CommitRequest,
+    { clientId, groupId, hasPositionsByTopicId, memberId }: CommitRequest,
     topic: TopicImage | undefined
   ): Fault | undefined {
     if (!this.#isGuarded(topic) || memberId === '' || hasPositionsByTopicId === true) return undefined
@@ -49,7 +52,8 @@ export class CommitGuard {
     if (!(group instanceof ConsumerGroup)) return undefined
     const member = group.members.get(memberId)
     // An empty group accepts commits without an epoch, which Java's consumer sends while it is outside the group.
-    if (member === undefined) return NOT_FETCHED
+    // So does librdkafka with `assign`, but it has fetched the offsets from outside the group too.
+    if (member === undefined) return hasFetchedOutside(group, clientId, topic!.id) ? undefined : NOT_FETCHED
     const unfetched = unfetchedIds(member, [topic!.id])
     if (unfetched.length === 0) return undefined
     return this.#mustHavePolled(member, topic!.id) ? this.#record(groupId, member, unfetched) : NOT_FETCHED
@@ -62,6 +66,7 @@ export class CommitGuard {
     if (!(group instanceof ConsumerGroup) || request.partitions === null) return undefined
     const found = offsets.filter((one) => one.fault === undefined && this.#isGuarded(this.#topicOf(one)))
     if (found.length === 0) return undefined
+    if (group.members.size === 0) return this.#recordOutside(group, request, found)
     for (const member of this.#sendersOf(group, request, found)) {
       const sender = { groupId: group.id, memberId: member.id }
       const current = found.filter(({ topic }) => !this.#staleMembers.isStale(sender, topic))
@@ -70,6 +75,21 @@ export class CommitGuard {
       if (error !== undefined) return error
     }
     return undefined
+  }
+
+  #recordOutside(
+    group: ConsumerGroup,
+    { clientId }: OffsetFetchRequest,
+    offsets: readonly FetchedOffset[]
+  ): Fault | undefined {
+    if (clientId === undefined) return undefined
+    const { topics } = this.#context.image()
+    const kept = group.outsideFetches.filter(({ topicId }) => this.#isGuarded(topics.get(topicId)))
+    const added = [...new Set(offsets.map((one) => this.#topicOf(one)!.id))]
+      .filter((topicId) => !hasFetchedOutside(group, clientId, topicId))
+      .slice(0, OUTSIDE_FETCHES_MAX - kept.length)
+      .map((topicId) => ({ clientId: clientId.slice(0, CLIENT_ID_LENGTH_MAX), topicId }))
+    return added.length === 0 ? undefined : this.#write(group.outsideFetchesRecord([...kept, ...added]))
   }
 
   /** A fetch without a member id counts for the partitions' owners that have its client id. */
@@ -97,7 +117,11 @@ export class CommitGuard {
     const { topics } = this.#context.image()
     const kept = metadata.fetchedTopicIds?.filter((topicId) => this.#isGuarded(topics.get(topicId))) ?? []
     const value = { ...metadata, fetchedTopicIds: [...kept, ...topicIds] }
-    const { isAppended, replication } = this.#context.write([{ kind: 'member', group, memberId: id, value }])
+    return this.#write({ kind: 'member', group, memberId: id, value })
+  }
+
+  #write(record: GroupRecord): Fault | undefined {
+    const { isAppended, replication } = this.#context.write([record])
     this.#context.spawn(replication)
     return isAppended ? undefined : NOT_RECORDED
   }
@@ -111,6 +135,11 @@ export class CommitGuard {
     const nowMs = this.#context.clock.agreedMs()
     return topic.source?.isDone === false || nowMs === undefined || nowMs < topic.rollback.startedAtMs + GUARD_MS
   }
+}
+
+function hasFetchedOutside({ outsideFetches }: ConsumerGroup, clientId: string | undefined, topicId: string): boolean {
+  const stored = clientId?.slice(0, CLIENT_ID_LENGTH_MAX)
+  return outsideFetches.some((one) => one.clientId === stored && one.topicId === topicId)
 }
 
 /** Java's classic consumer rejoins only while it polls, so it needs no fetch. */

@@ -66,6 +66,7 @@ export function offsetHandlers(deps: OffsetDependencies): readonly ApiHandler[] 
       const reduced = await reducePartitions(offsets, (one) => partitionError(deps, client.principal, one), mapPaced)
       const committed = await resets.commit(client, {
         ...request,
+        clientId: client.clientId,
         isClassicOnly: version < MEMBER_EPOCHS_FROM,
         offsets: reduced.partitions
       })

@@ -112,7 +112,7 @@ function endTxnHandler(deps: TransactionApiDependencies): ApiHandler {
 function txnOffsetCommitHandler(deps: TransactionApiDependencies): ApiHandler {
   return pacedHandler(txnOffsetCommit, async (request, { client, version }, mapPaced) => {
     const { producerEpoch, producerId, topics, transactionalId } = request
-    const { principal } = client
+    const { clientId, principal } = client
     const offsets = await mapPartitions(
       topics,
       ({ partitions }) => partitions,
@@ -126,7 +126,7 @@ function txnOffsetCommitHandler(deps: TransactionApiDependencies): ApiHandler {
       mapPaced
     )
     const reduced = await reducePartitions(offsets, (one) => partitionError(deps, principal, one), mapPaced)
-    const commit = { ...request, retentionTimeMs: -1, isTxnOffsetCommit: true, offsets: reduced.partitions }
+    const commit = { ...request, clientId, retentionTimeMs: -1, isTxnOffsetCommit: true, offsets: reduced.partitions }
     const denied =
       deps.access.authorize(principal, actionOf('TxnOffsetCommit'), transactionalId) ??
       deps.access.authorize(principal, 'commitOffsets', request.groupId)

@@ -177,6 +177,7 @@ export const FEATURE_FACTS: Facts = {
   'is in the backup, which takes': setting('remote.upload.interval.ms'),
   '^Existence \\|': setting('remote.backup.retention.ms') / constant('backup/sweeper', 'SWEEPS_PER_RETENTION'),
   'The plan lists up to': 'rollback-plan: GROUPS_MAX',
+  'client ids for that': 'commit-guard: OUTSIDE_FETCHES_MAX',
   'hours after a rollback': 'commit-guard: GUARD_MS',
   'for a last (restore )?point': 'last-point: LAST_POINT_MS',
   'three intervals plus': 'bucket-admin: UPLOAD_MS',

@@ -527,6 +527,61 @@ describe('a coordinator during a rollback', () => {
       expect([await commit(kafka), await commit(idle)]).to.deep.equal([0, REJECTED])
     })
 
+    describe('in a group that its members have left', () => {
+      const fetchFrom = async (clientId: string, topic = 't') =>
+        codeOf(
+          await fixture.groups.fetchOffsets({
+            groupId: 'g',
+            ...NOT_A_MEMBER,
+            clientId,
+            partitions: [{ topic, partition: 0 }]
+          })
+        )
+      /** With `assign`, librdkafka sends a member id that has never joined. */
+      const commitFrom = async (clientId: string) =>
+        commitCodeOf(await fixture.groups.commit({ ...requestOf('random', -1, 't'), clientId }))
+      const joinAndExpire = async () => {
+        valueOf(await new TestMember(fixture, 'java').join())
+        await fetchFrom('java')
+        await fixture.time.advance(SETTINGS.consumerSessionTimeoutMs + 60_000)
+      }
+      beforeEach(async () => {
+        await joinAndExpire()
+        await fetchFrom('rdkafka')
+        await rollBack()
+      })
+
+      it('accepts a member id from a client that has fetched the offsets since, across failovers', async () => {
+        await fetchFrom('rdkafka', 'other')
+        expect(await commitFrom('rdkafka')).to.equal(REJECTED)
+        expect(await fetchFrom('rdkafka')).to.equal(0)
+        expect([await commitFrom('java'), await position()]).to.deep.equal([REJECTED, 3])
+        await fixture.failOver()
+        expect([await commitFrom('java'), await commitFrom('rdkafka')]).to.deep.equal([REJECTED, 0])
+      })
+
+      it('forgets those clients when it has members again', async () => {
+        await fetchFrom('java')
+        await joinAndExpire()
+        expect(await commitFrom('java')).to.equal(REJECTED)
+      })
+
+      it('stores each client once, and only the first 100, without extending its retention', async () => {
+        const usedMs = () => valueOf(fixture.groups.listActivity())[0]!.usedMs
+        await fixture.time.advance(1_000)
+        const before = { writes: fixture.batches.length, usedMs: usedMs() }
+        for (let round = 0; round < 2; round++)
+          for (let index = 0; index <= 100; index++) expect(await fetchFrom(`client-${index}`)).to.equal(0)
+        expect({ writes: fixture.batches.length - 100, usedMs: usedMs() }).to.deep.equal(before)
+        expect([await commitFrom('client-0'), await commitFrom('client-100')]).to.deep.equal([0, REJECTED])
+      })
+
+      it('fails a fetch that it cannot store', async () => {
+        fixture.rejectsWrites = true
+        expect(await fetchFrom('rdkafka')).to.equal(ErrorCode.COORDINATOR_NOT_AVAILABLE)
+      })
+    })
+
     it('does not let the fetch of one member count for another', async () => {
       const kafka = await rejoinedMember()
       const other = new TestMember(fixture, 'other')
