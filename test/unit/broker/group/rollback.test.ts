@@ -278,9 +278,9 @@ describe('a coordinator during a rollback', () => {
         const identity = { groupId: 'g', generationId, memberId, groupInstanceId: null }
         const request = { ...identity, protocolType: null, protocolName: null, assignments: [{ memberId, assignment }] }
         const synced = valueOf(await fixture.time.result(fixture.groups.sync(request, member.client)))
-        const read = valueOf(readConsumerAssignment(synced.assignment))
-        expect([...read.userData!]).to.deep.equal([1])
-        return read.assignedPartitions
+        const decoded = valueOf(readConsumerAssignment(synced.assignment))
+        expect([...decoded.userData!]).to.deep.equal([1])
+        return decoded.assignedPartitions
       }
 
       it('assigns no partition that the point lacks, and leaves other topics alone', async () => {
