@@ -105,6 +105,8 @@ export class ResponseCutter {
 }
 
 function freeWhenSent({ count, encodedRecords }: RecordList): RecordList['sent'] {
+  // A short list is a slice of the Buffer pool. Node.js protects the pool, but from version 21 by throwing an error.
+  if (2 * encodedRecords.length < encodedRecords.buffer.byteLength) return undefined
   let unsent = count
   return (sentCount) => {
     unsent -= sentCount
