@@ -5,6 +5,7 @@ import { randomBytes } from 'node:crypto'
 import { BATCH_HEADER_BYTES, headerOf, writeBatchHeader } from '../../src/lib/records/batch.ts'
 import { buildBatch } from '../../src/lib/records/builder.ts'
 import { codecByName } from '../../src/lib/records/compression.ts'
+import { LENIENT_BYTES_MAX } from '../../src/lib/records/unreadable-batch.ts'
 
 /**
  * Three records with the keys a, b and c. One bit of a Huffman stream is flipped, so that the stream does not end with
@@ -33,6 +34,12 @@ export function unreadableBatch({
   const bytes = Uint8Array.from(Buffer.concat([valid.subarray(0, BATCH_HEADER_BYTES), frame]))
   writeBatchHeader(bytes, 0, { ...headerOf(valid, 0), batchBytes: bytes.length })
   return bytes
+}
+
+/** Only a mirror can store such a batch, because it expands to more than native validation allows. */
+export function largeUnreadableBatch(): Uint8Array {
+  const start = codecByName('zstd')!.compress(new Uint8Array(2 * LENIENT_BYTES_MAX))
+  return unreadableBatch({ frame: Buffer.concat([start, NATIVE_ONLY_FRAME]) })
 }
 
 export function readableBatchOfSameSize(timestamp: number): Uint8Array {

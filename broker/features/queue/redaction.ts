@@ -3,7 +3,7 @@
 
 import { deleteHorizonMs, headerOf, isControl, producerId, writeBatchHeader } from '../../../src/lib/records/batch.ts'
 import { emptiedBatch, filterBatch, replaceValues } from '../../../src/lib/records/filter-batch.ts'
-import { isUnreadable, RecordWalker } from '../../../src/lib/records/record.ts'
+import { RecordWalker, unlessUnreadable } from '../../../src/lib/records/record.ts'
 import { recordCodec } from '../../group/group-record-codec.ts'
 import { decodeDeliveryState, encodeDeliveryState, PageKind } from '../../group/share/delivery-state.ts'
 import type { RecompressBatch } from '../../replica/produce/batch-recompression.ts'
@@ -40,9 +40,9 @@ export async function redactNamedLetters(
   isKept: IsLetterKept
 ): Promise<Uint8Array> {
   // Brokers write letters without a producer id.
-  if (producerId(batch) >= 0 || isControl(batch) || isUnreadable(batch)) return batch
-  const plain = await withCodec(recompress, batch, 'none')
-  return (isLetterBatch(plain) ? dropLetters(plain, isKept) : undefined) ?? batch
+  if (producerId(batch) >= 0 || isControl(batch)) return batch
+  const plain = await unlessUnreadable(batch, withCodec(recompress, batch, 'none'))
+  return (plain !== undefined && isLetterBatch(plain) ? dropLetters(plain, isKept) : undefined) ?? batch
 }
 
 /** A letter without a copy does not name the sources of its job, which its error may still quote. */

@@ -259,11 +259,22 @@ export function catchUnreadable<T>(read: () => T): T | UnreadableBatchError {
   }
 }
 
-/** For callers that decompress in a worker thread, whose errors lose their class. It decompresses the batch again. */
+/**
+ * Resolves with undefined if `decompressing` fails because `bytes` is an unreadable batch. The errors of a worker thread
+ * lose their class, so the batch is then decompressed again.
+ */
+export function unlessUnreadable<T>(bytes: Uint8Array, decompressing: Promise<T>): Promise<T | undefined> {
+  return decompressing.catch((error: unknown) => {
+    if (isUnreadable(bytes)) return undefined
+    throw error
+  })
+}
+
+/** Decompresses the batch on this thread. */
 export function isUnreadable(bytes: Uint8Array): boolean {
   if (codecById(batch.codecOf(bytes))?.name !== 'zstd') return false
   try {
-    cursorOver(bytes, 0, LENIENT_BYTES_MAX)
+    cursorOver(bytes, 0)
     return false
   } catch (error) {
     return error instanceof UnreadableBatchError

@@ -8,7 +8,7 @@ import { yieldToEventLoop } from '../../../../src/lib/base/async.ts'
 import { ErrorCode, fault, WeirError, type Fault } from '../../../../src/lib/base/error-code.ts'
 import type { NodeClock, Timers } from '../../../../src/lib/ports.ts'
 import { baseOffset, batchBytes, isControl, lastOffset } from '../../../../src/lib/records/batch.ts'
-import { isUnreadable, RecordWalker } from '../../../../src/lib/records/record.ts'
+import { RecordWalker, unlessUnreadable } from '../../../../src/lib/records/record.ts'
 import type { FetchOutcome } from '../../../replica/fetch/partition-read.ts'
 import { isKnownJob } from '../record-runs.ts'
 import type { DeadRange } from '../record-states.ts'
@@ -117,9 +117,8 @@ export class DeadLetterWriter {
     while ((dead[index]?.offset ?? Infinity) <= lastOffset(batch)) index++
     const wanted = new Map(dead.slice(from, index).map((one) => [one.offset, one]))
     const isWanted = !isControl(batch) && dead[index - 1]!.offset >= baseOffset(batch)
-    const hasRecords = isWanted && !isUnreadable(batch)
-    const plain = hasRecords ? await this.#deps.letters.recompress(batch, 'none') : batch
-    const walker = hasRecords ? new RecordWalker(plain, 0) : undefined
+    const plain = isWanted ? await unlessUnreadable(batch, this.#deps.letters.recompress(batch, 'none')) : undefined
+    const walker = plain && new RecordWalker(plain, 0)
     while (wanted.size > 0 && walker?.next() === true) {
       if (++this.#recordsWalked % RECORDS_PER_TICK === 0) await yieldToEventLoop(this.#deps.timers)
       const one = wanted.get(walker.offset)
@@ -129,13 +128,13 @@ export class DeadLetterWriter {
       await this.#add(this.#task.copiesRecords ? letter : withoutCopy(letter, 'disabled'))
     }
     for (const one of wanted.values()) {
-      const isInUnreadable = isWanted && !hasRecords && one.offset >= baseOffset(batch)
+      const isInUnreadable = isWanted && plain === undefined && one.offset >= baseOffset(batch)
       if (!isInUnreadable && !isKnownJob(one.reason)) continue
       wanted.delete(one.offset)
       await this.#add({ ...one, ...(isInUnreadable ? UNREADABLE : DELETED) })
     }
     if (wanted.size > 0) this.#task.onGaps([...wanted.keys()])
-    this.#sourceBytes += plain.length
+    this.#sourceBytes += (plain ?? batch).length
     if (this.#sourceBytes >= SOURCE_BYTES_MAX) await this.#flush()
     return index
   }

@@ -3,7 +3,7 @@
 
 import { ErrorCode, WeirError } from '../../../../src/lib/base/error-code.ts'
 import { baseOffset, batchBytes, isControl, lastOffset, recordCount } from '../../../../src/lib/records/batch.ts'
-import { batchesIn, isUnreadable, RecordWalker } from '../../../../src/lib/records/record.ts'
+import { batchesIn, RecordWalker, unlessUnreadable } from '../../../../src/lib/records/record.ts'
 import type { FetchOutcome } from '../../../replica/fetch/partition-read.ts'
 import type { DeadJobs } from './dead-jobs.ts'
 import { batchOf, contentOf } from './letter-format.ts'
@@ -43,8 +43,9 @@ export async function fillInRedriven(
 
 /** Returns a batch with the first record from `offset` on, which is in the compacted `batch` or in a dead letter. */
 async function firstRecord(letters: LetterTopics, jobs: DeadJobs, offset: number, batch: Uint8Array) {
-  if (isUnreadable(batch)) return batch
-  const record = new RecordWalker(await letters.recompress(batch, 'none'), 0)
+  const plain = await unlessUnreadable(batch, letters.recompress(batch, 'none'))
+  if (plain === undefined) return batch
+  const record = new RecordWalker(plain, 0)
   let isFound = false
   while (!isFound && record.next()) isFound = record.offset >= offset
   const end = isFound ? record.offset : lastOffset(batch) + 1
