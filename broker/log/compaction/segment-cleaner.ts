@@ -7,9 +7,7 @@ import { assert } from '../../../src/lib/base/assert.ts'
 import { WeirError } from '../../../src/lib/base/error-code.ts'
 import { DiskError, type Clock, type Disk, type Random, type Timers } from '../../../src/lib/ports.ts'
 import { isControl, lastOffset } from '../../../src/lib/records/batch.ts'
-import { RecordKeyWalker } from '../../../src/lib/records/record-key-walker.ts'
-import { catchUnreadable } from '../../../src/lib/records/record.ts'
-import { UnreadableBatchError } from '../../../src/lib/records/unreadable-batch.ts'
+import { readableKeys } from '../../../src/lib/records/record-key-walker.ts'
 import { LOG_SUFFIX, offsetFileName } from '../../../src/lib/storage/file-names.ts'
 import type { AbortedTransaction } from '../../../src/lib/storage/aborted-index.ts'
 import type { EpochStart } from '../../../src/lib/storage/checkpoint-format.ts'
@@ -184,8 +182,8 @@ export class SegmentCleaner implements SegmentCleaning {
 /** Adds the keys of a batch to `map`. If the map fills up, returns the offset of the first record that did not fit. */
 function addKeys(map: OffsetMap, bytes: Uint8Array, at: number, firstOffset: number): number | undefined {
   if (lastOffset(bytes, at) < firstOffset) return undefined
-  const walk = catchUnreadable(() => new RecordKeyWalker(bytes, at))
-  if (walk instanceof UnreadableBatchError) return undefined
+  const walk = readableKeys(bytes, at)
+  if (walk === undefined) return undefined
   while (walk.next()) {
     const { keyFrom, keyLength, offset } = walk
     if (keyLength >= 0 && offset >= firstOffset && !map.set(walk.bytes, keyFrom, keyLength, offset)) return offset

@@ -2,7 +2,7 @@
 
 import { baseOffset, recordCount } from './batch.ts'
 import type { RecordCursor } from './record-cursor.ts'
-import { corruptBatch, cursorOver } from './record.ts'
+import { catchUnreadable, corruptBatch, cursorOver } from './record.ts'
 import type { ExactTime } from './timestamp.ts'
 
 export class RecordKeyWalker {
@@ -59,4 +59,10 @@ export class RecordKeyWalker {
     this.#index++
     return true
   }
+}
+
+/** Returns a walker for the batch at `at`, or undefined if the batch is unreadable. */
+export function readableKeys(batch: Uint8Array, at: number): RecordKeyWalker | undefined {
+  const walker = catchUnreadable(() => new RecordKeyWalker(batch, at))
+  return walker instanceof RecordKeyWalker ? walker : undefined
 }

@@ -19,7 +19,7 @@ import {
   recordCount
 } from '../../../../src/lib/records/batch.ts'
 import { isPadding, isSubstituteMarker, paddingBatch } from '../../../../src/lib/records/padding.ts'
-import { RecordWalker } from '../../../../src/lib/records/record.ts'
+import { isUnreadable, RecordWalker } from '../../../../src/lib/records/record.ts'
 import type { Hole } from './progress.ts'
 
 /** All message formats have their magic byte within this many bytes. */
@@ -135,6 +135,9 @@ export function compareBatches(copied: Uint8Array, source: Uint8Array): 'same' |
   if ([copied, source].some((batch) => isSubstituteMarker(batch))) return 'unknown'
   const preserved = [baseOffset, lastOffset, producerId, producerEpoch, baseSequence, isControl]
   if (preserved.some((field) => field(copied) !== field(source))) return 'different'
+  // Only a source that can read such a batch rewrites it, and the result is readable.
+  if (isUnreadable(source)) return 'different'
+  if (isUnreadable(copied)) return 'unknown'
   const ours = new RecordWalker(copied, 0)
   const theirs = new RecordWalker(source, 0)
   let result: 'same' | 'unknown' = 'unknown'

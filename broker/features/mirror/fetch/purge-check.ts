@@ -2,7 +2,7 @@
 //
 // A hole in the source's offsets does not show what it contained. However, compaction removes a committed record only
 // for a later record with the same key. If the copy has a record that the source lacks, and neither side has a later
-// record with that key, a tombstone has been purged.
+// record with that key, a tombstone has been purged. An unreadable batch counts as having no keys.
 
 import {
   baseOffset,
@@ -13,7 +13,7 @@ import {
   lastOffset,
   producerId
 } from '../../../../src/lib/records/batch.ts'
-import { RecordKeyWalker } from '../../../../src/lib/records/record-key-walker.ts'
+import { readableKeys, type RecordKeyWalker } from '../../../../src/lib/records/record-key-walker.ts'
 import { batchesIn, markerAt } from '../../../../src/lib/records/record.ts'
 import { shortKeyHash } from '../../../log/compaction/key-hash.ts'
 import { compareBatches } from './fetched-batches.ts'
@@ -115,7 +115,7 @@ async function findRemovedKeys(check: PurgeCheck, from: number, abortedLater: Re
       else if (crcOf(theirs) !== crcOf(batch)) retained = offsetsIn(theirs)
     }
     if (retained === undefined && keys.size === 0) continue
-    for (const walker = new RecordKeyWalker(batch, 0); walker.next(); ) {
+    for (const walker = readableKeys(batch, 0); walker?.next() === true; ) {
       if (walker.keyLength < 0 || walker.offset < from) continue
       const key = hashOf(check.secret, walker)
       if (walker.hasValue && retained?.has(walker.offset) === false) keys.set(key, walker.offset)
@@ -128,7 +128,7 @@ async function findRemovedKeys(check: PurgeCheck, from: number, abortedLater: Re
 async function dropRewrittenKeys({ endOffset, readSource, secret }: PurgeCheck, keys: Map<number, number>) {
   for await (const { batch, isAborted } of batchesFrom(readSource, endOffset)) {
     if (isAborted || isControl(batch)) continue
-    for (const walker = new RecordKeyWalker(batch, 0); walker.next(); ) {
+    for (const walker = readableKeys(batch, 0); walker?.next() === true; ) {
       if (walker.keyLength >= 0) keys.delete(hashOf(secret, walker))
     }
     if (keys.size === 0) return
@@ -156,7 +156,7 @@ async function* batchesFrom(
 
 function offsetsIn(batch: Uint8Array): ReadonlySet<number> {
   const offsets = new Set<number>()
-  for (const walker = new RecordKeyWalker(batch, 0); walker.next(); ) offsets.add(walker.offset)
+  for (const walker = readableKeys(batch, 0); walker?.next() === true; ) offsets.add(walker.offset)
   return offsets
 }
 

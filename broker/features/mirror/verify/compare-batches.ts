@@ -6,7 +6,7 @@ import { yieldToEventLoop } from '../../../../src/lib/base/async.ts'
 import { WeirError } from '../../../../src/lib/base/error-code.ts'
 import type { Timers } from '../../../../src/lib/ports.ts'
 import * as batch from '../../../../src/lib/records/batch.ts'
-import { RecordWalker } from '../../../../src/lib/records/record.ts'
+import { isUnreadable, RecordWalker } from '../../../../src/lib/records/record.ts'
 import type { VerifiedPage } from './verify-page.ts'
 
 export interface ComparedRange {
@@ -36,19 +36,29 @@ export async function compareBatches(
 ): Promise<BatchComparison> {
   const result: BatchComparison = { records: 0, bytes: 0, compacted: 0, difference: undefined }
   const copyByOffset = new Map(copy.map((one) => [batch.baseOffset(one), one]))
-  const identical = new Set<Uint8Array>()
+  /** The batches whose records need no comparison. */
+  const settled = new Set<Uint8Array>()
   for (const one of source) {
     const other = copyByOffset.get(batch.baseOffset(one))
     if (batch.baseOffset(one) >= range.endOffset) break
     result.bytes += one.length
-    if (batch.baseOffset(one) < range.offset || batch.lastOffset(one) >= range.endOffset) continue
     if (other === undefined || !isEqual(one.subarray(UNCHANGED_FROM), other.subarray(UNCHANGED_FROM))) continue
-    identical.add(one).add(other)
-    if (!batch.isControl(one)) result.records += batch.recordCount(one)
+    const isWhole = batch.baseOffset(one) >= range.offset && batch.lastOffset(one) < range.endOffset
+    if (isWhole || isUnreadable(one)) settled.add(one).add(other)
+    if (isWhole && !batch.isControl(one)) result.records += batch.recordCount(one)
+  }
+  // The source may be able to compact a batch that the copy cannot read, and therefore keeps whole.
+  for (const one of range.isCompacted ? copy : []) {
+    if (batch.baseOffset(one) >= range.endOffset) break
+    if (settled.has(one) || !isUnreadable(one)) continue
+    const original = source.find((other) => batch.baseOffset(other) === batch.baseOffset(one))
+    if (original !== undefined && isUnreadable(original)) continue
+    settled.add(one).add(original ?? one)
+    if (batch.baseOffset(one) >= range.offset) result.compacted += batch.recordCount(one)
   }
   const rest = (all: readonly Uint8Array[]) =>
     walk(
-      all.filter((one) => !identical.has(one)),
+      all.filter((one) => !settled.has(one)),
       range
     )
   try {

@@ -7,7 +7,7 @@ import { yieldToEventLoop } from '../../../../src/lib/base/async.ts'
 import { getOrCreate } from '../../../../src/lib/base/maps.ts'
 import type { Ports, Timers } from '../../../../src/lib/ports.ts'
 import * as batch from '../../../../src/lib/records/batch.ts'
-import { RecordKeyWalker } from '../../../../src/lib/records/record-key-walker.ts'
+import { readableKeys } from '../../../../src/lib/records/record-key-walker.ts'
 import { markerAt } from '../../../../src/lib/records/record.ts'
 import { shortKeyHash } from '../../../log/compaction/key-hash.ts'
 import type { Side, WalkedRecord } from './compare-batches.ts'
@@ -135,7 +135,7 @@ export class KeyCheck {
     const states = batch.isTransactional(one)
       ? getOrCreate(scan.open, producerId, () => new Map<number, KeyState>())
       : scan.keys
-    for (const walker = new RecordKeyWalker(one, 0); walker.next(); ) {
+    for (const walker = readableKeys(one, 0); walker?.next() === true; ) {
       const { bytes, hasValue, keyFrom, keyLength, offset } = walker
       const key = keyLength < 0 ? -1 : shortKeyHash(this.#secret, bytes, keyFrom, keyLength)
       const isRewritten = offset >= this.#endOffset

@@ -2,8 +2,10 @@
 
 import { expect } from 'chai'
 
+import { compareBatches } from '../../../../../broker/features/mirror/fetch/fetched-batches.ts'
 import { findPurged, type ReadPage } from '../../../../../broker/features/mirror/fetch/purge-check.ts'
 import { baseOffset, lastOffset } from '../../../../../src/lib/records/batch.ts'
+import { unreadableBatch } from '../../../../support/unreadable-batch.ts'
 import { batch, compacted, IN_TRANSACTION, marker } from './fetcher-fixture.ts'
 
 /** `aborted` is the offset of an aborted batch, and `open` that of the transaction that is open in the copy. */
@@ -39,6 +41,21 @@ describe('mirror purge check', () => {
   it('finds a deleted key inside a batch, in a later pass', async () => {
     const copy = [batch(0, 'a=1'), batch(1, 'b=1 c=1')]
     expect(await check(copy, [compacted(copy[1]!, 1), batch(7, 'a=2')])).to.contain('record at offset 2')
+  })
+
+  it('continues after an unreadable batch on either side', async () => {
+    const first = batch(0, 'k=1')
+    const unreadable = unreadableBatch({ baseOffset: 1 })
+    expect(await check([first, unreadable], [unreadable, batch(7, 'k=2')])).to.equal(undefined)
+    expect(await check([first], [unreadable, batch(7, 'k=2')])).to.equal(undefined)
+    expect(await check([first, unreadable], [first, later])).to.equal(undefined)
+    expect(await check([first, unreadable], [unreadable, later])).to.contain('record at offset 0')
+  })
+
+  it('cannot compare an unreadable batch with what compaction at the source has left of it', () => {
+    const left = compacted(batch(0, 'a=1 b=1 c=1'), 2)
+    expect(compareBatches(unreadableBatch(), left)).to.equal('unknown')
+    expect(compareBatches(unreadableBatch(), unreadableBatch({ timestamp: 9 }))).to.equal('different')
   })
 
   it('ignores aborted records on both sides', async () => {

@@ -16,6 +16,7 @@ import {
 import { codecByName } from '../../../../../src/lib/records/compression.ts'
 import { emptiedBatch, filterBatch } from '../../../../../src/lib/records/filter-batch.ts'
 import { FakeTime } from '../../../../support/fake-time.ts'
+import { unreadableBatch } from '../../../../support/unreadable-batch.ts'
 
 const OTHER = Buffer.from('secret')
 
@@ -121,6 +122,30 @@ describe('the verification of a mirrored partition', () => {
     const source = reader([cleaned, batch(3), batch(50)])
     const copy = reader([zipped, emptiedBatch(batch(3), 0), batch(50)])
     expect(await verify(source, copy, { isCompacted: true })).to.equal('5 equal, 4 compacted')
+  })
+
+  it('continues after an unreadable batch that is trimmed, or compacted at the source', async () => {
+    const copy = log.with(0, unreadableBatch())
+    expect(await verify(reader(copy, 1), reader(copy))).to.equal('9 equal, 0 compacted')
+    const cleaned = filterBatch(batch(0), 0, { keeps: ({ offset }) => offset > 0, horizonMs: 0 })!
+    for (const source of [log.slice(1), log.with(0, cleaned)]) {
+      expect(await verify(reader(source), reader(copy), { isCompacted: true })).to.equal('9 equal, 3 compacted')
+      expect(await verify(reader(source), reader(copy))).to.include('cannot be decoded')
+    }
+    expect(await verify(reader(copy), reader(log.slice(1)), { isCompacted: true })).to.include('cannot be decoded')
+  })
+
+  it('checks the keys around an unreadable batch', async () => {
+    const copy = log.with(1, unreadableBatch({ baseOffset: 3 }))
+    for (const [source, differsAt] of [
+      [copy.slice(1), undefined],
+      [copy.with(3, emptiedBatch(log[3]!, 0)), 11]
+    ] as const) {
+      const partition = { source: reader(source), copy: reader(copy), isCompacted: true, localEpoch: Infinity }
+      const check = new KeyCheck({ timers: new FakeTime(), random: seededRandom(1) }, 12)
+      while (!check.isFinished) await check.step(partition)
+      expect(check.difference?.offset).to.equal(differsAt)
+    }
   })
 
   it('does not take an empty response for compaction', async () => {
