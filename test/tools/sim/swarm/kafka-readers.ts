@@ -189,7 +189,10 @@ export class SwarmMember {
     const isOwned = (log: CommittedLog) => owned.includes(this.#group.protocol === 'classic' ? log.name : keyOf(log))
     while (!swarm.isStopping && this.#isMetadataCurrent) {
       for (const log of this.#fetchers.keys()) if (!isOwned(log)) this.#fetchers.delete(log)
-      await Promise.all([swarm.world.sleep(500), this.#readAll(this.#logs.filter(isOwned))])
+      const pause = swarm.world.sleep(500)
+      const hasMoved = await this.#readAll(this.#logs.filter(isOwned))
+      // A fetch returns at most one segment, so a member that kept pausing could not catch up with a long backlog.
+      if (swarm.isRunning || !hasMoved) await pause
       if (swarm.isRunning && this.#random.below(30) === 0) {
         this.#coordinator.crash()
         return this.#membership.forget()
@@ -198,7 +201,8 @@ export class SwarmMember {
     }
   }
 
-  async #readAll(logs: readonly CommittedLog[]): Promise<void> {
+  /** Fetches once from each partition, and commits. Returns true if a position has moved. */
+  async #readAll(logs: readonly CommittedLog[]): Promise<boolean> {
     for (const log of logs) if (!this.#fetchers.has(log)) this.#fetchers.set(log, await this.#resume(log))
     const moved = await Promise.all(
       [...this.#fetchers].map(async ([log, fetcher]) => {
@@ -211,6 +215,7 @@ export class SwarmMember {
       })
     )
     await this.#commit(moved.flat())
+    return moved.flat().length > 0
   }
 
   async #resume(log: CommittedLog): Promise<KafkaFetcher> {
