@@ -15,6 +15,7 @@ import type { CheckedPoint } from './point-observer.ts'
 const DAMAGED_OBJECTS = 6
 const VERIFIED_WITHIN_MS = 60_000
 const REPAIRED_WITHIN_MS = 120_000
+const HOUR_MS = 3_600_000
 
 /**
  * Damages some objects in turn, and puts back only those that fail verification. The checks of the following restore
@@ -84,13 +85,22 @@ export async function expectRepair(
   const url = `${BUCKET_URL}/${key}`
   world.note('nemesis', 'repair', `delete ${url}`)
   const undo = store.damage(url)
-  await swarm.expectNo('O12: a lost object is repaired', REPAIRED_WITHIN_MS, () => {
+  await swarm.expectNo('O12: a lost object is repaired', passIntervalMs(swarm) + REPAIRED_WITHIN_MS, () => {
     const point = newest()
     const isReplaced = point !== undefined && !point.keys.has(key) && !localTierKeys(swarm).includes(key)
     return isReplaced || store.objects.has(url) ? undefined : key
   })
   world.coverage.reached(`bucket: a lost object is ${store.objects.has(url) ? 'uploaded again' : 'replaced'}`)
   undo()
+}
+
+/**
+ * Returns the longest wait for the verification pass that finds a loss. These passes have a quarter of the request
+ * budget, which a long run uses up, and one pass makes about one request for each object.
+ */
+function passIntervalMs({ cluster, plan }: Swarm): number {
+  const requestsPerHour = Number(plan.brokerConfig['remote.verify.requests.per.hour']) / 4
+  return Math.ceil((cluster.network.objectStore.objects.size / requestsPerHour) * HOUR_MS)
 }
 
 /** Returns the indexes and first parts of the tiered segments that are also on their leader's disk. */
