@@ -35,7 +35,7 @@ export class BalanceOperations implements OperationGroup {
   ]
   readonly #operator: Operator
   readonly #swarm: Swarm
-  #hasDecommissioned = false
+  #decommissioned: SimNode | undefined
 
   constructor(operator: Operator) {
     this.#operator = operator
@@ -49,6 +49,9 @@ export class BalanceOperations implements OperationGroup {
     const { cluster, world } = swarm
     const isAutomatic = swarm.has('automatic balancing')
     if (!isAutomatic && !swarm.has('balancing')) return
+    const gone = this.#decommissioned
+    // The network can deliver a registration after its broker has been stopped and unregistered.
+    if (gone?.isRetired && cluster.image!.brokers.has(gone.id)) await this.#awaitDecommission(gone)
     if (isAutomatic) await admin.alterConfigs(CLUSTER, { set: { 'balance.mode': 'continuous' } })
     let isPlanned = isAutomatic
     const findProblem = async () => {
@@ -131,11 +134,11 @@ export class BalanceOperations implements OperationGroup {
 
   /** Decommissions one broker, which is running or has been shut down for good, by the steps in the manual. */
   async #decommission({ random, trace }: OperationStep): Promise<void> {
-    if (this.#hasDecommissioned) return
-    this.#hasDecommissioned = true
+    if (this.#decommissioned !== undefined) return
     const swarm = this.#swarm
     const { cluster } = swarm
     const node = cluster.node(pick(random, ['b3', 'b4']))
+    this.#decommissioned = node
     const hosted = swarm.recorder.liveLogs.filter((log) => swarm.stateOf(log)!.replicas.includes(node.id))
     trace(node.name)
     if (random.below(3) === 0) cluster.retire(node)
@@ -146,11 +149,15 @@ export class BalanceOperations implements OperationGroup {
       cluster.retire(node)
       return true
     }
-    await swarm.expectNo(`${node.name} is decommissioned`, DECOMMISSIONED_WITHIN_MS, () =>
-      this.#continueDecommission(node).catch(this.#describeError)
-    )
+    await this.#awaitDecommission(node)
     for (const { identity } of hosted) swarm.used('decommission', identity.topic)
     if (isAssigned(cluster.image!, node.id)) swarm.fail(`B4: ${node.name} is unregistered, but still has replicas`)
+  }
+
+  #awaitDecommission(node: SimNode): Promise<void> {
+    return this.#swarm.expectNo(`${node.name} is decommissioned`, DECOMMISSIONED_WITHIN_MS, () =>
+      this.#continueDecommission(node).catch(this.#describeError)
+    )
   }
 
   /** Sends one request, and describes what is left to do. */
