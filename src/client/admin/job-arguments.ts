@@ -12,7 +12,6 @@ import {
 } from '../arguments/argument-rules.ts'
 import { shape } from '../arguments/argument-shape.ts'
 import type { CancelJobsOptions, JobFilter, JobId, JobPosition, JobQuery } from './job-types.ts'
-import { savedInteger } from './saved-position.ts'
 
 const NAME = required(STRING)
 const GROUP = ['group', NAME] as const
@@ -77,4 +76,10 @@ function strictly(expected: string, isValid: (value: unknown) => boolean): Argum
 export function isJobId(job: object): job is JobId {
   const { deduplicationId, offset } = job as Readonly<Record<string, unknown>>
   return deduplicationId !== undefined && (offset ?? undefined) === undefined
+}
+
+/** Database drivers may not return a 64-bit column as a number. */
+export function savedInteger(value: unknown): number | undefined {
+  const isInteger = typeof value !== 'object' && /^-?\d+$/.test(String(value))
+  return isInteger && Number.isSafeInteger(Number(value)) ? Number(value) : undefined
 }

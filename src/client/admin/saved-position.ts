@@ -4,6 +4,7 @@ import { jobName } from '../../lib/base/job-state.ts'
 import { emitWarning } from '../../lib/os/warning.ts'
 import type { JobRequest } from '../../lib/rpc/messages.ts'
 import { markedTimestamp } from '../producer/losable-delivery.ts'
+import { savedInteger } from './job-arguments.ts'
 import type { JobPosition } from './job-types.ts'
 
 type Checks = Pick<JobRequest, 'expectedId' | 'expectedTimestamp' | 'presumedTimestamp'>
@@ -35,10 +36,4 @@ export function warnOfOtherTimestamp(call: string, request: JobRequest, actual: 
     `${call}: changed ${jobName(request)}, although its timestamp is ${actual} and not ${saved}; ` +
       "pass the record's timestamp as weirTimestamp to have such a call rejected, or omit a time of your own"
   )
-}
-
-/** Database drivers may not return a 64-bit column as a number. */
-export function savedInteger(value: unknown): number | undefined {
-  const isInteger = typeof value !== 'object' && /^-?\d+$/.test(String(value))
-  return isInteger && Number.isSafeInteger(Number(value)) ? Number(value) : undefined
 }
