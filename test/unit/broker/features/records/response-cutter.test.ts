@@ -31,20 +31,14 @@ describe('ResponseCutter', () => {
     expect(first.encodedRecords.length).to.equal(0)
   })
 
-  it('does not try to free the Buffer pool, which has 64 KiB in later Node.js versions', async () => {
-    const { poolSize } = Buffer
+  it('does not try to free the Buffer pool, which has 64 KiB in Node.js 24 and later', async () => {
     const transfer = mock.method(MessagePort.prototype, 'postMessage')
     try {
-      Buffer.poolSize = 64 * 1024
-      // Use up the current pool.
-      while (Buffer.allocUnsafe(1_000).buffer.byteLength < Buffer.poolSize);
       const list = (await cutterOf(10)).cut(2)
       list.sent?.(2)
       expect(transfer.mock.callCount()).to.equal(0)
     } finally {
       transfer.mock.restore()
-      Buffer.poolSize = poolSize
-      while (Buffer.allocUnsafe(1_000).buffer.byteLength > poolSize);
     }
   })
 })
