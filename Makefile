@@ -1,4 +1,4 @@
-# All tasks of this repository. Requires Node >= 20.19, npm and make. `make test` installs the dependencies itself.
+# All tasks of this repository. Requires Node.js 26, npm and make. `make test` installs the dependencies itself.
 
 MOCHA := node_modules/.bin/mocha
 SOURCE_DIRS := src controller broker test
@@ -24,15 +24,16 @@ PARALLEL_MOCHA = $(MOCHA) --parallel --jobs $(TEST_JOBS)
 # The tests that SHORT=1 runs on the other Node versions: those that depend on native code or on V8's behavior.
 SLICE := $(foreach dir,src/lib/base src/lib/records src/lib/rpc controller/raft broker/log,'dist/test/unit/$(dir)/**/*.test.js')
 
-# The additional Node versions to test on. Their binaries are installed as npm packages.
-NODES := 24.22.3 26.12.1
+# The older Node.js versions that the packages support. Their binaries are installed as npm packages.
+NODES := 20.19.6 24.24.1
 NODE_PACKAGE = node-$(shell node -p 'process.platform + "-" + process.arch')
 NODE_BINARIES = $(foreach version,$(NODES),.cache/node-$(version)/node_modules/$(NODE_PACKAGE)/bin/node)
+OLDEST_NODE = $(firstword $(NODE_BINARIES))
 
 BUF_VERSION := 1.76.0
 BUF := .cache/buf-$(BUF_VERSION)/node_modules/.bin/buf
 
-C8_VERSION := 10.1.3
+C8_VERSION := 12.0.0
 C8 := .cache/c8-$(C8_VERSION)/node_modules/.bin/c8
 
 # The drills that `make drill-smoke` runs, and the number of trials of each.
@@ -331,12 +332,13 @@ pack: build
 	@npm pack --loglevel error --pack-destination "$(or $(TO),.)" . ./dist/client
 
 # Installs both packages as a user would, and runs the README's examples and a sample program against them.
-pack-test: build
-	@.ci/pack-test
+# The examples also run on the oldest supported Node.js.
+pack-test: build $(OLDEST_NODE)
+	@OTHER_NODE=$(abspath $(OLDEST_NODE)) .ci/pack-test
 
-# Like pack-test, but also from git and on Node 24, with four test runners, both module formats and TypeScript >= 5.7.
-pack-test-all: build $(firstword $(NODE_BINARIES))
-	@OTHER_NODE=$(abspath $(firstword $(NODE_BINARIES))) .ci/pack-test all
+# Like pack-test, but also from git, with four test runners, both module formats and TypeScript >= 5.7.
+pack-test-all: build $(OLDEST_NODE)
+	@OTHER_NODE=$(abspath $(OLDEST_NODE)) .ci/pack-test all
 
 # Tests the gRPC examples with slow handlers, restarts and HAProxy. Needs haproxy on the PATH. LANGUAGES=Go selects
 # languages. SHORT=1 omits the tests with `@slow` in their title.

@@ -2,7 +2,7 @@
 #
 #   docker build -f deploy/Dockerfile -t weir:0.6.0 .
 
-ARG BASE=node:24-slim
+ARG BASE=node:26-slim
 
 FROM ${BASE} AS build
 WORKDIR /src

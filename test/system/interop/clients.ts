@@ -132,27 +132,15 @@ function go(name: string, ...lacks: readonly Capability[]): Client {
   }
 }
 
-/**
- * Returns a Node.js client. If the client needs a newer Node version than Weir does, `runtime` names an npm package
- * that contains the Node binary.
- */
-function node(
-  name: string,
-  options: { readonly runtime?: string; readonly lacks?: readonly Capability[] } = {}
-): Client {
+function node(name: string, ...lacks: readonly Capability[]): Client {
   return {
     name,
     protocol: 'kafka',
-    lacks: options.lacks ?? [],
+    lacks,
     find: async () =>
       found(await installNode(folder(name)), (directory, bootstrap, env) => {
-        const packages = join(directory, 'node_modules')
-        const runtime =
-          options.runtime === undefined ? process.execPath : join(packages, options.runtime, 'bin', 'node')
-        return new ClientProgram(runtime, [repoPath(folder(name), 'client.cjs'), bootstrap], {
-          ...env,
-          NODE_PATH: packages
-        })
+        const args = [repoPath(folder(name), 'client.cjs'), bootstrap]
+        return new ClientProgram(process.execPath, args, { ...env, NODE_PATH: join(directory, 'node_modules') })
       })
   }
 }
@@ -217,11 +205,14 @@ export const CLIENTS: readonly Client[] = [
     'cooperative rebalances',
     'commit metadata'
   ),
-  node('kafkajs', { lacks: ['write null headers', 'consumer protocol', 'static members', 'cooperative rebalances'] }),
-  node('platformatic', {
-    runtime: `node-${process.platform}-${process.arch}`,
-    lacks: ['read framed snappy', 'cooperative rebalances', 'commit metadata', 'transactions in the consumer protocol']
-  }),
+  node('kafkajs', 'write null headers', 'consumer protocol', 'static members', 'cooperative rebalances'),
+  node(
+    'platformatic',
+    'read framed snappy',
+    'cooperative rebalances',
+    'commit metadata',
+    'transactions in the consumer protocol'
+  ),
   grpc
 ]
 

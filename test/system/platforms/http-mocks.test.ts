@@ -21,10 +21,7 @@ describe('HTTP mocks', () => {
   let project: Project
 
   before(async () => {
-    // Both need Node.js 22.
-    const node = `node-${process.platform === 'darwin' && process.arch === 'arm64' ? 'bin-' : ''}${process.platform}-${process.arch}`
-    const packages = [await tarballOf('weir-client'), 'msw@3', 'nock@15', `node-24@npm:${node}@24`]
-    project = await installProject(newDirectory(), packages)
+    project = await installProject(newDirectory(), [await tarballOf('weir-client'), 'msw@3', 'nock@15'])
   })
 
   for (const [name, mock] of Object.entries(MOCKS)) {
@@ -50,7 +47,7 @@ describe('HTTP mocks', () => {
             await client.close()
             await cluster.close()`
         })
-        await project.run(project.path('node_modules/node-24/bin/node'), ['mocked.mjs'])
+        await project.run('node', ['mocked.mjs'])
       })
     }
   }

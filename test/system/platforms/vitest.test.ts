@@ -14,8 +14,7 @@ describe('Vitest', () => {
   let runs = 0
 
   before(async () => {
-    // Later versions need Node.js 22.
-    project = await installProject(newDirectory(), [await tarballOf('weir-client'), 'vitest@4', 'jsdom@26'])
+    project = await installProject(newDirectory(), [await tarballOf('weir-client'), 'vitest@5', 'jsdom@31'])
   })
 
   async function vitest(files: Readonly<Record<string, string>>, ...flags: readonly string[]): Promise<void> {

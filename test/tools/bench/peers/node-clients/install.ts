@@ -1,4 +1,4 @@
-// Installs the compared clients, and the Node.js release on which all clients run, into .cache/node-clients.
+// Installs the compared clients into .cache/node-clients.
 
 import { copyFileSync, readFileSync, realpathSync } from 'node:fs'
 import { join } from 'node:path'
@@ -11,11 +11,6 @@ const FOLDER = 'test/tools/bench/peers/node-clients/packages'
 const PACKAGE_FILES = ['package-lock.json', 'package.json']
 const BUILD_SCRIPT = `${FOLDER}/build-confluent.sh`
 const STEP = { timeoutMs: 1_200_000 }
-
-/** Returns the directory of the installed Node.js. `@platformatic/kafka` does not run on Node.js 20. */
-export function nodeDirectory(installation: string): string {
-  return join(installation, 'node_modules', `node-${process.platform}-${process.arch}`)
-}
 
 /** Returns the pinned version of another client, or undefined for Weir's SDK. */
 export function versionOfClient(installation: string, client: string): string | undefined {
@@ -40,7 +35,7 @@ export async function installClients(): Promise<string> {
       )
       if (result.code !== 0) return result
       const confluent = join(directory, 'node_modules/@confluentinc/kafka-javascript')
-      return run('sh', [repoPath(BUILD_SCRIPT), confluent, nodeDirectory(directory)], STEP)
+      return run('sh', [repoPath(BUILD_SCRIPT), confluent, join(realpathSync(process.execPath), '../..')], STEP)
     }
   })
   if ('missing' in installed) {

@@ -2,9 +2,7 @@
 //
 // ROUNDS=n sets the number of rounds, and FORMAT=json prints JSON. SMOKE=1 only checks that the benchmark works.
 
-import { execFileSync } from 'node:child_process'
 import { mkdirSync, rmSync } from 'node:fs'
-import { join } from 'node:path'
 
 import { connect, type Weir } from '../../../../../src/client/index.ts'
 import { repoPath } from '../../../../support/paths.ts'
@@ -19,7 +17,7 @@ import { flushPageCache } from '../kafka/topics.ts'
 import { ADAPTERS, type Target } from './adapters.ts'
 import type { Job, Result } from './client.ts'
 import { BATCH_BYTES, CHECKSUM_PER_CALL, EVENTS, PARTITIONS } from './events.ts'
-import { installClients, nodeDirectory, versionOfClient } from './install.ts'
+import { installClients, versionOfClient } from './install.ts'
 import { formatTable, summarize, toRunResult, type ClientRounds } from './report.ts'
 
 const DIR = repoPath('.cache/bench-node-clients')
@@ -33,13 +31,11 @@ const CLIENTS = Object.keys(ADAPTERS)
 
 class Runner {
   readonly #weir: Weir
-  readonly #node: string
   readonly #cluster: Omit<Target, 'topic'>
   #runs = 0
 
-  constructor(weir: Weir, node: string, cluster: Omit<Target, 'topic'>) {
+  constructor(weir: Weir, cluster: Omit<Target, 'topic'>) {
     this.#weir = weir
-    this.#node = node
     this.#cluster = cluster
   }
 
@@ -78,7 +74,7 @@ class Runner {
   async #run(client: string, topic: string, load: Job['load']): Promise<Result> {
     await flushPageCache()
     const job: Job = { client, load, target: { ...this.#cluster, topic } }
-    const ended = await run(this.#node, [CLIENT_SCRIPT, JSON.stringify(job)], { timeoutMs: CLIENT_TIMEOUT_MS })
+    const ended = await run(process.execPath, [CLIENT_SCRIPT, JSON.stringify(job)], { timeoutMs: CLIENT_TIMEOUT_MS })
     if (ended.code !== 0) throw new Error(`${client} failed to ${load.kind}:\n${tailOf(ended)}`)
     const result = JSON.parse(ended.out.trim().split('\n').at(-1)!) as Result
     const figures = `${formatNumber(result.recordsPerSecond)} records/s, ${formatNumber(result.cpuMicrosPerRecord)} µs`
@@ -103,7 +99,6 @@ async function measure(runner: Runner, rounds: number): Promise<ClientRounds[]> 
 for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(130))
 const rounds = countFromEnvironment('ROUNDS', IS_SMOKE ? 1 : 3)
 const installation = await installClients()
-const node = join(nodeDirectory(installation), 'bin/node')
 rmSync(DIR, { recursive: true, force: true })
 mkdirSync(DIR, { recursive: true })
 const options = { brokers: 3, controllerConfig: { 'delete.topic.grace.ms': '0' } }
@@ -111,16 +106,15 @@ const measured = await withCluster(DIR, options, async (cluster) => {
   setPriority(pidsOf(cluster))
   await using weir = await connect({ bootstrap: cluster.bootstrap })
   const addresses = { installation, grpc: cluster.bootstrap, kafka: cluster.kafkaBootstrap }
-  return await measure(new Runner(weir, node, addresses), rounds)
+  return await measure(new Runner(weir, addresses), rounds)
 })
 rmSync(DIR, { recursive: true, force: true })
 const clients = measured.map((one) => summarize(one, versionOfClient(installation, one.client)))
 const { code, machine } = currentOrigin()
-const clientNode = execFileSync(node, ['--version'], { encoding: 'utf8' }).trim()
-const result = toRunResult(clients, rounds, clientNode)
+const result = toRunResult(clients, rounds)
 storeRun('node-clients', result)
 const text =
   process.env['FORMAT'] === 'json'
-    ? JSON.stringify({ code, machine, clientNode, rounds, clients }, undefined, 2)
+    ? JSON.stringify({ code, machine, rounds, clients }, undefined, 2)
     : `${code} on ${machine}; median (range) of ${rounds} rounds. ${result.remark}\n\n${formatTable(result)}`
 process.stdout.write(`${text}\n`)

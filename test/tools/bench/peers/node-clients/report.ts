@@ -35,7 +35,7 @@ function summarizeLoad(rounds: readonly Timing[]): LoadSummary {
   }
 }
 
-export function toRunResult(clients: readonly ClientSummary[], rounds: number, nodeVersion: string): RunResult {
+export function toRunResult(clients: readonly ClientSummary[], rounds: number): RunResult {
   const versions = clients.flatMap(({ client, version }) => (version === undefined ? [] : `${client} ${version}`))
   const values = clients.flatMap((summary) =>
     LOADS.flatMap((load) => [
@@ -46,7 +46,7 @@ export function toRunResult(clients: readonly ClientSummary[], rounds: number, n
   return {
     rounds,
     values: Object.fromEntries(values),
-    remark: `Clients on Node.js ${nodeVersion}: ${versions.join(', ')}.`
+    remark: `Clients: ${versions.join(', ')}.`
   }
 }
 
