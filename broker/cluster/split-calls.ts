@@ -170,7 +170,7 @@ async function sendInParts<Item, Out>(
     const status = statusOf(error)
     return results.concat(items.slice(results.length).map((item) => failed(status, item)))
   }
-  for (let start = 0; ; ) {
+  for (let start = 0; ;) {
     const end = endOfPart(request, start)
     const hasMore = end < items.length
     const timeoutMs = start === 0 && !hasMore ? caller.timeoutMs : Math.max(caller.timeoutMs, PART_TIMEOUT_MS)

@@ -233,7 +233,7 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
     let count = 0
     for (const at of batchesIn(bytes)) {
       if (isControl(bytes, at)) continue
-      for (const walker = new RecordWalker(bytes, at); walker.next(); ) {
+      for (const walker = new RecordWalker(bytes, at); walker.next();) {
         if (count++ % SLICE_RECORDS === 0) await this.#nextSlice()
         if (this.#state !== 'loading') return count
         const decoded = this.#decode(recordAt(walker))

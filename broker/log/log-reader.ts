@@ -136,7 +136,7 @@ export class LogReader {
     const whole = this.#segments.all.filter((segment) => segment.baseOffset >= this.#log.localStartOffset)
     const endOffset = whole[0]?.baseOffset ?? this.#log.logEndOffset
     let largest = largestTimestampOf(whole)
-    for (let next = 0; ; ) {
+    for (let next = 0; ;) {
       const offset = Math.max(next, this.#log.localStartOffset)
       const { bytes, nextOffset } = await this.read(
         { offset, endOffset, maxBytes: SEARCH_BYTES, atLeastOneBatch: true },

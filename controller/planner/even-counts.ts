@@ -51,7 +51,7 @@ class CountBalancer {
 
   *run(): Work {
     const { available } = this.#units.layout
-    for (let sources = available; sources.length > 0; ) {
+    for (let sources = available; sources.length > 0;) {
       const from = this.#extreme(sources, 1)
       if (this.#holdings.counts[from]! < 2) break
       const emptiest = this.#extreme(available, -1)
@@ -59,7 +59,7 @@ class CountBalancer {
       if (!this.#moveDirectly(from, emptiest)) sources = sources.filter((broker) => broker !== from)
       yield
     }
-    for (let open = available; open.length > 0; ) {
+    for (let open = available; open.length > 0;) {
       const fullest = this.#extreme(open, 1)
       if (this.#holdings.counts[fullest]! < 2 || !this.#isUneven(fullest, this.#extreme(open, -1))) break
       open = yield* this.#moveAlongAnyChain(fullest, open)

@@ -50,7 +50,7 @@ export function* evenOutWeights(units: Units, tolerance: Tolerance): Work {
   if (layout.available.every((broker) => deviation(broker) <= allowed)) return
   const balancer = new WeightBalancer(units, allowed)
   yield* balancer.load()
-  for (let open = layout.available; open.length > 0; ) {
+  for (let open = layout.available; open.length > 0;) {
     const worst = open.reduce((a, b) => (deviation(b) > deviation(a) ? b : a))
     if (deviation(worst) <= allowed) return
     if (!(yield* balancer.improve(worst, weights[worst]! > mean))) open = open.filter((broker) => broker !== worst)
@@ -190,7 +190,7 @@ class WeightBalancer {
 /** Returns the number of items for which `isLeading` is true, by binary search. They must precede all other items. */
 function countLeading(items: readonly number[], isLeading: (item: number) => boolean): number {
   let low = 0
-  for (let high = items.length; low < high; ) {
+  for (let high = items.length; low < high;) {
     const middle = (low + high) >>> 1
     if (isLeading(items[middle]!)) low = middle + 1
     else high = middle

@@ -24,7 +24,7 @@ export function* plan<P extends PlannerPartition>(input: PlannerInput<P>): Work<
   const replicas = new ReplicaUnits(layout)
   yield* replicas.load()
   yield* makeRequiredChanges(replicas)
-  for (let before = -1; before !== replicas.changes; ) {
+  for (let before = -1; before !== replicas.changes;) {
     before = replicas.changes
     yield* spreadReplicas(replicas)
     yield* evenOutCounts(replicas)
@@ -32,7 +32,7 @@ export function* plan<P extends PlannerPartition>(input: PlannerInput<P>): Work<
   }
   const leaders = new LeaderUnits(replicas)
   yield* leaders.load()
-  for (let before = -1; before !== leaders.changes; ) {
+  for (let before = -1; before !== leaders.changes;) {
     before = leaders.changes
     yield* evenOutCounts(leaders)
     yield* evenOutWeights(leaders, TRAFFIC_TOLERANCE)

@@ -105,7 +105,10 @@ export class QueueWorkers {
   }
 
   #onReport(worker: WorkerProcess, report: WorkerReport): void {
-    if (report.kind === 'crashed') return void this.#crashed++
+    if (report.kind === 'crashed') {
+      this.#crashed++
+      return
+    }
     const job = `${report.partition} ${report.offset}`
     if (report.kind === 'started') {
       const previous = this.#attempts.get(job)

@@ -34,7 +34,7 @@ export class MemoryFile {
   /** Returns the number of bytes read, which is less than `into.length` only at the end of the file. */
   read(into: Uint8Array, position: number): number {
     const length = Math.max(0, Math.min(into.length, this.#size - position))
-    for (let done = 0; done < length; ) {
+    for (let done = 0; done < length;) {
       const at = (position + done) % CHUNK_BYTES
       const chunk = this.#chunks[Math.floor((position + done) / CHUNK_BYTES)]!
       const part = chunk.subarray(at, at + length - done)
@@ -104,7 +104,7 @@ export class MemoryFile {
 
   #put(bytes: Uint8Array, position: number): void {
     if (position + bytes.length > this.#size) this.#resize(position + bytes.length)
-    for (let done = 0; done < bytes.length; ) {
+    for (let done = 0; done < bytes.length;) {
       const at = (position + done) % CHUNK_BYTES
       const chunk = this.#chunks[Math.floor((position + done) / CHUNK_BYTES)]!
       const part = bytes.subarray(done, done + chunk.length - at)

@@ -98,7 +98,7 @@ export class ShareMember {
   /** Fetches until `count` offsets have been acquired. Partition errors are retried. */
   async take(count: number, fields: FetchFields = {}): Promise<Delivery[]> {
     const taken: Delivery[] = []
-    for (const endMs = performance.now() + TAKE_MS; taken.length < count; ) {
+    for (const endMs = performance.now() + TAKE_MS; taken.length < count;) {
       const { deliveries, error, response } = await this.fetch({
         maxWaitMs: 500,
         maxRecords: count - taken.length,

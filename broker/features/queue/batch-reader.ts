@@ -174,7 +174,7 @@ export class BatchReader {
   /** Returns the index of the first cached batch that ends at or after `offset`. */
   #indexOf(offset: number): number {
     let low = 0
-    for (let high = this.#cached.length; low < high; ) {
+    for (let high = this.#cached.length; low < high;) {
       const middle = (low + high) >>> 1
       if (this.#cached[middle]!.last < offset) low = middle + 1
       else high = middle

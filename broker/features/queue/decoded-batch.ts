@@ -133,7 +133,7 @@ function tryCursor(batch: Uint8Array, maxBytes?: number): RecordCursor | undefin
 /** Returns the index of the first value that is at least `value`. */
 function lowerBound(values: Int32Array, value: number): number {
   let low = 0
-  for (let high = values.length; low < high; ) {
+  for (let high = values.length; low < high;) {
     const middle = (low + high) >>> 1
     if (values[middle]! < value) low = middle + 1
     else high = middle

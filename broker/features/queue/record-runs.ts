@@ -185,7 +185,7 @@ export function loadRuns<Holder>(range: UnfinishedRange, wallToMonotonicMs: numb
 export function storeRuns(runs: readonly Run<unknown>[], wallToMonotonicMs: number): readonly UnfinishedRange[] {
   const isKeyedRecord = ({ first, keyHash, last }: Run<unknown>) => first === last && keyHash !== undefined
   const ranges: UnfinishedRange[] = []
-  for (let index = 0; index < runs.length; ) {
+  for (let index = 0; index < runs.length;) {
     const run = runs[index++]!
     const keyHashes = run.keyHash === undefined ? undefined : [run.keyHash]
     let { last } = run

@@ -487,7 +487,7 @@ export class RecordStates<Holder> {
 /** Counts the records that `find` returns in the offsets [from, end), and stops at `limit`. */
 export function countFound(find: Finder, from: number, end: number, limit: number): number {
   let count = 0
-  for (let offset = from; offset < end && count < limit; ) {
+  for (let offset = from; offset < end && count < limit;) {
     const next = find(offset)
     if (next === undefined || next.first >= end) break
     offset = Math.min(next.last + 1, end)

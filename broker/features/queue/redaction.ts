@@ -48,7 +48,7 @@ export async function redactNamedLetters(
 /** A letter without a copy does not name the sources of its job, which its error may still quote. */
 function maskErrors(batch: Uint8Array, isKept: IsLetterKept): Uint8Array {
   let masked: Uint8Array | undefined
-  for (const record = new RecordWalker(batch, 0); record.next(); ) {
+  for (const record = new RecordWalker(batch, 0); record.next();) {
     if (record.key !== null || record.value !== null) continue
     const content = contentOf(record)
     const message = messageOf(content)
@@ -65,7 +65,7 @@ function maskErrors(batch: Uint8Array, isKept: IsLetterKept): Uint8Array {
 function dropLetters(plain: Uint8Array, isKept: IsLetterKept): Uint8Array | undefined {
   const batch = maskErrors(plain, isKept)
   const dropped = new Set<number>()
-  for (const record = new RecordWalker(batch, 0); record.next(); )
+  for (const record = new RecordWalker(batch, 0); record.next();)
     if (!isKept(sourcesOf(contentOf(record)))) dropped.add(record.offset)
   if (dropped.size === 0) return batch === plain ? undefined : batch
   const filter = {

@@ -87,7 +87,7 @@ export class StateWriter {
    * closed first.
    */
   async open(): Promise<Uint8Array | undefined> {
-    for (let loadedPages = 0; ; ) {
+    for (let loadedPages = 0; ;) {
       await this.#deps.nextTick()
       const opened = await this.#sendUntilDone({ sequence: 0, loadedPages })
       if (opened === undefined) return undefined

@@ -248,7 +248,7 @@ function keyOf({ subject, version }: VersionKey): string {
 /** Returns the index of the first item of a sorted list for which `isBefore` is false. */
 function partitionPoint<T>(items: readonly T[], isBefore: (item: T) => boolean): number {
   let low = 0
-  for (let high = items.length; low < high; ) {
+  for (let high = items.length; low < high;) {
     const middle = (low + high) >>> 1
     if (isBefore(items[middle]!)) low = middle + 1
     else high = middle

@@ -142,7 +142,7 @@ function replay(copy: Copy, read: LogRead): void {
   const bytes = new Uint8Array(read.bytes.buffer, read.bytes.byteOffset, read.bytes.length)
   let last: number | undefined
   for (const at of batchesIn(bytes)) {
-    for (const walker = new RecordWalker(bytes, at); walker.next(); ) {
+    for (const walker = new RecordWalker(bytes, at); walker.next();) {
       const { key, offset, value } = recordAt(walker)
       skipTo(copy, offset)
       const record = key === null ? undefined : valueOf(registryCodec.decode(key, value))

@@ -42,7 +42,7 @@ export const assignUniformly: Assignor = (members, partitionsOf) => {
   const subscriptions = [...new Set(ofMember)].filter(({ topicIds }) => topicIds.size > 0)
   // Repeat until no partition moves. A member that gave up partitions in one round may have room for others in the
   // next.
-  for (let hasMoved = true; hasMoved; ) hasMoved = balance(shares, subscriptions, ofTopic)
+  for (let hasMoved = true; hasMoved;) hasMoved = balance(shares, subscriptions, ofTopic)
   return new StringMap(
     members.map(({ id }, index) => [
       id,

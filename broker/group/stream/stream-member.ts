@@ -455,7 +455,7 @@ export class StreamMember {
       join: { group: groupId },
       memberId
     } = this.#options
-    for (let heartbeatMs = clock.monotonicMs(); ; ) {
+    for (let heartbeatMs = clock.monotonicMs(); ;) {
       const found = await this.#atCoordinator(() =>
         groups.fetchOffsets(
           { groupId, memberId, memberEpoch: this.#memberEpoch, requireStable: true, partitions },

@@ -163,7 +163,7 @@ async function appendInChunks(
   append: (part: readonly ProducePartition[]) => Promise<ProduceOutcome[]>
 ): Promise<ProduceOutcome[]> {
   const parts: Promise<ProduceOutcome[]>[] = []
-  for (let at = 0; at < partitions.length; ) {
+  for (let at = 0; at < partitions.length;) {
     const from = at
     for (let bytes = 0, work = 0; at < partitions.length && bytes < BYTES_PER_TURN && work < WORK_PER_TURN; at++) {
       work += appendWork(deps, partitions[at]!)

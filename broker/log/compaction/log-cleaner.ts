@@ -76,7 +76,7 @@ export class LogCleaner {
     for (const { log } of this.#deps.logs()) log.retention.sealOverdue()
     /** Logs whose pass was aborted or held back. They are skipped until the next round. */
     const aborted = new Set<PartitionLog>()
-    for (let due = this.#listDue(aborted); due.length > 0 && !this.#closed; ) {
+    for (let due = this.#listDue(aborted); due.length > 0 && !this.#closed;) {
       const hosted = due.shift()!
       const { log } = hosted
       if (!log.isOpen) continue

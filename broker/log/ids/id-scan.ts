@@ -111,7 +111,7 @@ export class IdScan {
     // A live stamp overrules the other evidence.
     if (from > this.#core.logStartOffset && (await this.#probe(from - 1, from))?.isExpired === false) from = 0
     from = Math.max(from, this.#core.logStartOffset)
-    for (let to = this.#endOffset; from < to && this.#isRunning; ) {
+    for (let to = this.#endOffset; from < to && this.#isRunning;) {
       const middle = Math.floor((from + to) / 2)
       const found = await this.#probe(middle)
       if (found?.isExpired === true) from = found.endOffset

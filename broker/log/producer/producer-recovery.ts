@@ -138,7 +138,7 @@ export async function replay(
   skipped?: (range: CorruptRange) => void
 ): Promise<void> {
   const endOffset = segment.nextOffset
-  for (let offset = from; offset < endOffset; ) {
+  for (let offset = from; offset < endOffset;) {
     try {
       const { bytes, nextOffset } = await segment.read({
         offset,

@@ -62,7 +62,7 @@ export function copyRange(
 }
 
 async function readBlocks(file: DiskFile, into: Uint8Array, position: number): Promise<void> {
-  for (let at = 0; at < into.length; ) {
+  for (let at = 0; at < into.length;) {
     const block = into.subarray(at, at + BLOCK_BYTES - ((position + at) % BLOCK_BYTES))
     if (!(await tryRead(file, block, position + at))) block.fill(0)
     at += block.length

@@ -184,7 +184,7 @@ export class SegmentRepair {
       await fresh.write()
     }
     try {
-      for (let offset = baseOffset; offset < endOffset && isUnchanged(); ) {
+      for (let offset = baseOffset; offset < endOffset && isUnchanged();) {
         const range = segment.corruptRanges.find(({ from }) => from.offset === offset)
         if (range === undefined) {
           const read = await segment.read(

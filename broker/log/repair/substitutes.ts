@@ -27,7 +27,7 @@ export function buildSubstitutes(
     const baseOffset = fromOffset + index
     return buildControlBatch({ ...marker, baseOffset, leaderEpoch: epochs.epochAt(baseOffset), timestamp: -1 })
   })
-  for (let offset = fromOffset + markers.length; offset < toOffset; ) {
+  for (let offset = fromOffset + markers.length; offset < toOffset;) {
     const epochEnd = epochs.entries.find(({ startOffset }) => startOffset > offset)?.startOffset ?? Infinity
     const end = Math.min(toOffset, epochEnd, offset + PADDING_OFFSETS_MAX)
     batches.push(paddingBatch(offset, end, epochs.epochAt(offset), true))

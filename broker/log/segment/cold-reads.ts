@@ -67,7 +67,7 @@ export function ignoreDiskError(error: unknown): void {
 
 async function loadAndRepeat<T>(lookUp: () => T | Promise<T>, first: CacheMiss): Promise<T> {
   const loaded = new Set<string>()
-  for (let miss = first; loaded.size < LOADS_MAX; ) {
+  for (let miss = first; loaded.size < LOADS_MAX;) {
     // The lookup gets the error from its own access, and knows how to handle it.
     await miss.load().catch(ignoreDiskError)
     const result = attempt(lookUp, loaded.add(miss.key))

@@ -278,7 +278,7 @@ export class SegmentReader {
     const got = await file.read(bytes, from.position)
     if (length === request.maxBytes) this.#content.file.readAhead(from.position + length, length)
     try {
-      for (let start = from; generation === this.#content.generation; ) {
+      for (let start = from; generation === this.#content.generation;) {
         this.#checkComplete(range, got)
         const rest = bytes.subarray(start.position - from.position)
         // The validation looks up gaps.
@@ -391,7 +391,7 @@ export class SegmentReader {
       return this.agreesWith(entry) && !this.#content.hasUnknownTimestamps ? entry.offset : segmentBase
     })
     const indexed = lookup instanceof Promise ? await lookup : lookup
-    for (let offset = Math.max(indexed, fromOffset); ; ) {
+    for (let offset = Math.max(indexed, fromOffset); ;) {
       const { bytes, nextOffset } = await this.read({
         offset,
         endOffset,

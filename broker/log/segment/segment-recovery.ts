@@ -235,7 +235,7 @@ async function rewind(content: SegmentContent, offset: number): Promise<void> {
 
 async function rewriteFrom({ file, sizeBytes: end }: SegmentContent, from: number): Promise<void> {
   const chunk = new Uint8Array(Math.min(REWRITE_BYTES, end - from))
-  for (let position = from; position < end; ) {
+  for (let position = from; position < end;) {
     const got = await file.read(chunk.subarray(0, end - position), position)
     if (got === 0) throw new InconsistentSegmentError(file.path, position, 'unexpected end of file')
     file.writeNow([chunk.subarray(0, got)], position)

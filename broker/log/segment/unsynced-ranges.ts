@@ -33,7 +33,7 @@ export class UnsyncedRanges {
 
   /** Records a write. Any earlier writes to these positions must have been passed to `remove`. */
   add(bytes: Uint8Array, position: number): void {
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       let last = this.#ranges.at(-1)
       if (last?.to !== position + at || last.to - last.from === RANGE_BYTES_MAX) {
         last = { from: position + at, to: position + at, checksum: 0 }

@@ -223,7 +223,7 @@ export class Repairs {
       this.#fetch(hosted, { ...request, offset: Math.max(offset, log.localLogStartOffset) }, unresponsive, [leader])
     // Start where a failure is most likely, so that a retry does not read the whole log again.
     if ((await read(this.#leaderFaults.get(hosted) ?? corrupt.from.offset)) === undefined) return false
-    for (let offset = log.localLogStartOffset; offset < endOffset; ) {
+    for (let offset = log.localLogStartOffset; offset < endOffset;) {
       const bytes = await read(offset)
       if (bytes === undefined) {
         this.#leaderFaults.set(hosted, offset)

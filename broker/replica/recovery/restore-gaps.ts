@@ -21,7 +21,7 @@ export async function truncateAtGaps(log: PartitionLog, index: number, gaps: rea
 
 async function hasOriginals(log: PartitionLog, { fromOffset, toOffset }: RestoreGap): Promise<boolean> {
   const endOffset = log.logEndOffset
-  for (let offset = fromOffset; offset < Math.min(toOffset, endOffset); ) {
+  for (let offset = fromOffset; offset < Math.min(toOffset, endOffset);) {
     const { bytes, nextOffset } = await log.read({ offset, endOffset, maxBytes: READ_BYTES, atLeastOneBatch: true })
     for (let at = 0; at < bytes.length && baseOffset(bytes, at) < toOffset; at += batchBytes(bytes, at))
       if (!isLossPadding(bytes, at) && !isSubstituteMarker(bytes, at)) return true

@@ -41,7 +41,7 @@ export class Salvage {
     const { log } = this.#partition
     const { planner, startOffset } = await log.repairer.startPlanning()
     const corruptEnd = () => log.segments.all.findLast(({ corruptRanges }) => corruptRanges.length > 0)?.nextOffset ?? 0
-    for (let offset = startOffset; offset < (planner.isUndecided ? log.logEndOffset : corruptEnd()); ) {
+    for (let offset = startOffset; offset < (planner.isUndecided ? log.logEndOffset : corruptEnd());) {
       const { bytes, nextOffset } = await this.#read(offset)
       if (nextOffset <= offset) throw weirError('KAFKA_STORAGE_ERROR', 'the log changed while it was read', 'retry')
       if (bytes !== undefined) for (const at of batchesIn(bytes)) planner.addBatch(bytes, at)

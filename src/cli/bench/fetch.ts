@@ -43,7 +43,7 @@ export function benchFetch(context: BenchContext, load: Load, path: FetchPath): 
 /** Reads with the SDK consumer's `poll`, and sums the lengths of all keys and values. */
 export const fetchBySdk: FetchPath = (context, load, topic) =>
   measureConsumer(context, load, topic, async (consumer, count) => {
-    for (let shouldRead = true; shouldRead && !consumer.finished; ) {
+    for (let shouldRead = true; shouldRead && !consumer.finished;) {
       const records = await consumer.poll(POLL_MS)
       let bytes = 0
       for (const { key, value } of records) bytes += (key?.length ?? 0) + (value?.length ?? 0)

@@ -105,7 +105,7 @@ export function* batchesOfFile(
   try {
     const window = new FileWindow(file, patches)
     const { fileBytes } = window
-    for (let position = 0; position < fileBytes; ) {
+    for (let position = 0; position < fileBytes;) {
       const left = fileBytes - position
       const at = window.find(position, Math.min(BATCH_HEADER_BYTES, left))
       const fault = frameFault(window.bytes, at, left)

@@ -37,7 +37,7 @@ export function clientIdentity({ certificates, keys }: KeyStore): { readonly cer
     )
   }
   const chain: X509Certificate[] = []
-  for (let next = certificates.find((one) => one.checkPrivateKey(key)); next !== undefined; ) {
+  for (let next = certificates.find((one) => one.checkPrivateKey(key)); next !== undefined;) {
     chain.push(next)
     next = certificates.find((one) => chain.at(-1)!.checkIssued(one) && !chain.some(({ raw }) => raw.equals(one.raw)))
   }

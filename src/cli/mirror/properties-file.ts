@@ -28,7 +28,7 @@ export class PropertiesFile {
     this.#path = path
     this.#literalKeys = literalKeys
     const lines = readLines(path)
-    for (let next = 0; next < lines.length; ) {
+    for (let next = 0; next < lines.length;) {
       const [, key, first] = /^([^#!=:\s][^=:\s]*)\s*[=:]?(.*)$/s.exec(lines[next++]!) ?? []
       if (key === undefined) continue
       const line = next
@@ -130,7 +130,7 @@ function readBounded(path: string, name: string): Buffer {
   const fd = openSync(path, 'r')
   try {
     const bytes = Buffer.alloc(FILE_BYTES_MAX + 1)
-    for (let length = 0; length < bytes.length; ) {
+    for (let length = 0; length < bytes.length;) {
       const read = readSync(fd, bytes, length, bytes.length - length, null)
       if (read === 0) return bytes.subarray(0, length)
       length += read

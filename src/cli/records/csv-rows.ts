@@ -149,7 +149,7 @@ export class CsvRowSplitter {
     let length = 0
     let isQuoting = false
     let isRowStart = true
-    for (let at = 0; at < input.length; ) {
+    for (let at = 0; at < input.length;) {
       const next = isRowStart ? skipByteOrderMarks(input, at) : at
       if (next > at) {
         fileStarts.add(length)

@@ -20,7 +20,7 @@ export async function* fileChunks(from: FileToRead, bytes = Infinity): AsyncGene
   const opened = 'file' in from ? await open(from.file) : undefined
   const fd = 'file' in from ? opened!.fd : from.fd
   try {
-    for (let done = 0; done < bytes; ) {
+    for (let done = 0; done < bytes;) {
       const chunk = Buffer.allocUnsafeSlow(Math.min(CHUNK_BYTES, bytes - done))
       // A file that was opened by path may be a pipe, so it is read without an explicit position.
       const { bytesRead } = await promisify(read)(fd, chunk, 0, chunk.length, 'file' in from ? null : from.start + done)

@@ -471,7 +471,7 @@ function clusterAdmin(cluster: ClusterClient) {
     },
 
     async acknowledgeDataLosses(selection) {
-      for (let acknowledged = 0; ; ) {
+      for (let acknowledged = 0; ;) {
         const response = await mutate(cluster, methods.admin.acknowledgeDataLosses, { all: false, ...selection })
         acknowledged += response.acknowledged
         if (response.remaining === 0) return { acknowledged }

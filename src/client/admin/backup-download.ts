@@ -26,7 +26,7 @@ async function download(fetchPage: FetchPage, { onProgress }: BackupOptions): Pr
     throw weirError('CORRUPT_MESSAGE', `the backup has ${totalBytes} bytes, expected 1 to ${BACKUP_BYTES_MAX}`)
   }
   const data = new Uint8Array(totalBytes)
-  for (let position = 0; ; ) {
+  for (let position = 0; ;) {
     if (page.data.length === 0 || position + page.data.length > totalBytes) {
       throw weirError('CORRUPT_MESSAGE', `the page at ${position} of ${totalBytes} has ${page.data.length} bytes`)
     }

@@ -167,7 +167,7 @@ export class ClusterClient {
   /** Updates the cached leader until `doubt` is resolved. */
   async confirmLeader(topic: string, partition: number, doubt: LeaderDoubt, deadlineMs: number): Promise<void> {
     const queries = this.#sources.onDoubt(topic, partition, doubt, this.nowMs)
-    for (let query = queries.next().value, attempt = 0; query !== undefined; ) {
+    for (let query = queries.next().value, attempt = 0; query !== undefined;) {
       if (query.ask === 'broker') {
         query = queries.next(await this.#waitBriefly(this.#queryNode(query.address, [topic]), deadlineMs)).value
         continue

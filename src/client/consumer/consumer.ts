@@ -78,7 +78,7 @@ export class WeirConsumer implements Consumer {
     const deadlineMs = this.#cluster.nowMs + maxWaitMs
     for (;;) {
       let count = 0
-      for (let bytes = 0; count < POLL_LIMITS.maxRecords && bytes < this.#settings.maxBufferedBytes; ) {
+      for (let bytes = 0; count < POLL_LIMITS.maxRecords && bytes < this.#settings.maxBufferedBytes;) {
         const record = this.#reader.next()
         if (record === undefined) break
         count++

@@ -161,7 +161,7 @@ export class RecordReader {
     if (first === undefined) return []
     const records = [first]
     const only = isSinglePartition ? first.source : undefined
-    for (let bytes = first.sizeBytes; records.length < maxRecords && bytes < this.#maxBufferedBytes; ) {
+    for (let bytes = first.sizeBytes; records.length < maxRecords && bytes < this.#maxBufferedBytes;) {
       const record = this.next(only)
       if (record === undefined) break
       records.push(record)

@@ -123,7 +123,7 @@ function restMethods(rest: RestConnection): RegistryMethods {
 async function* schemaPages(rest: RestConnection, query: Query): AsyncGenerator<readonly SchemaVersion[]> {
   const keyOf = ({ subject, version }: SchemaVersion) => `${version} ${subject}`
   let previous = new Set<string>()
-  for (let offset = 0, limit = PAGE_VERSIONS; offset <= LISTED_VERSIONS_MAX; ) {
+  for (let offset = 0, limit = PAGE_VERSIONS; offset <= LISTED_VERSIONS_MAX;) {
     let page: SchemaVersion[]
     try {
       page = readList(await rest.request('GET', '/schemas', { ...query, offset, limit }), readVersion)

@@ -138,7 +138,7 @@ function skipString(json: Buffer, start: number): number {
 
 function skipNested(json: Buffer, start: number): number {
   let depth = 0
-  for (let at = start; at >= 0 && at < json.length; ) {
+  for (let at = start; at >= 0 && at < json.length;) {
     const byte = json[at]
     at = byte === QUOTE ? skipString(json, at) : at + 1
     if (byte === OPEN_OBJECT || byte === OPEN_ARRAY) depth++

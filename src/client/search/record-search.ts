@@ -141,7 +141,7 @@ class RecordSearch {
 
   async #scan(): Promise<'bytes' | 'time' | undefined> {
     const { isolation, session } = this.#plan
-    for (let stalls = 0; ; ) {
+    for (let stalls = 0; ;) {
       const scans = this.#nextScans()
       if (scans.length === 0) return undefined
       if (this.#reachedLimit !== undefined) return this.#reachedLimit

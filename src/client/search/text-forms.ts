@@ -27,7 +27,7 @@ export function escapePrefix(text: string): Buffer {
 export function decodeEscapes(bytes: Buffer): Buffer {
   const decoded = Buffer.allocUnsafe(bytes.length)
   let length = 0
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const unit = escapedUnitAt(bytes, at)
     if (Number.isNaN(unit)) {
       const short = bytes[at] === BACKSLASH ? SHORT_ESCAPES.get(bytes[at + 1] ?? 0) : undefined

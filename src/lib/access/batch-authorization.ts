@@ -5,7 +5,7 @@ import { weirError, type Fault } from '../base/error-code.ts'
 export interface BatchAuthorization<Item, Out> {
   /** Returns an error if the caller is not authorized to access the item. */
   readonly authorize: (item: Item, index: number) => Fault | undefined
-  readonly denied: (item: Item, error: Fault) => Out
+  readonly denied: (item: Item, error: Fault) => NoInfer<Out>
   /** Executes the authorized items. Must return one result per item, in the same order. */
   readonly run: (allowed: readonly Item[]) => Promise<readonly Out[]>
 }

@@ -163,7 +163,7 @@ export class ObjectChecks implements ObjectSource {
   async findListed({ bytes, ref }: ManifestEntry): Promise<ReadonlyMap<string, number> | undefined> {
     if (this.walk.depth !== 'existence') return undefined
     const sizes = new Map([[ref.key, ref.bytes]])
-    for (let left = bytes; left !== 0; ) {
+    for (let left = bytes; left !== 0;) {
       const key = partKey(ref.key, sizes.size - 1)
       const listed = await this.#listedBytes(key)
       if (listed <= 0 || listed > left) return undefined

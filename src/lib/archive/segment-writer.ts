@@ -66,7 +66,7 @@ export class SegmentWriter {
   /** Adds whole batches, which the caller has verified. Waits while too many parts are being uploaded. */
   async append(batches: Uint8Array): Promise<void> {
     const { blockBytesMax = BLOCK_BYTES_MAX, partBytesMax = PART_BYTES_MAX } = this.#options
-    for (let at = 0; at < batches.length; ) {
+    for (let at = 0; at < batches.length;) {
       const firstBytes = batchBytes(batches, at)
       if (this.#pendingBytes + firstBytes > partBytesMax) await this.#uploadPart()
       const last = this.#blocks.at(-1)

@@ -107,7 +107,7 @@ function childAt(bytes: Buffer, index: number): DerElement {
 /** Splits `bytes` into DER elements. Throws RangeError if a length is indefinite or out of bounds. */
 function readElements(bytes: Buffer): DerElement[] {
   const elements: DerElement[] = []
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const first = bytes.readUInt8(at + 1)
     const lengthBytes = first < 0x80 ? 0 : first - 0x80
     const start = at + 2 + lengthBytes

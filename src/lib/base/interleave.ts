@@ -19,7 +19,7 @@ export async function* interleave<Item, T>(
     step.then(settle, settle)
   }
   let opened = 0
-  for (let finished = 0; finished < items.length; ) {
+  for (let finished = 0; finished < items.length;) {
     while (opened < Math.min(finished + limit, items.length)) advance(open(items[opened++]!))
     if (ready.length === 0) await (signal = deferred()).promise
     const { source, step } = ready.shift()!

@@ -19,7 +19,7 @@ export async function listAllMoves<Move extends TopicPartition>(
 ): Promise<readonly Move[]> {
   // A node of release 0.2 ignores the position and returns all moves, so a response can repeat earlier pages.
   const byPartition = new Map<string, Move>()
-  for (let request: PageRequest = { topics, paged: true }; ; ) {
+  for (let request: PageRequest = { topics, paged: true }; ;) {
     const { more, moves } = await fetchPage(request)
     for (const move of moves) byPartition.set(`${move.topic}:${move.partition}`, move)
     const last = moves.at(-1)

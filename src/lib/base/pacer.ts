@@ -72,7 +72,7 @@ export async function sortedNames(names: readonly string[], mapPaced: MapPaced):
 }
 
 function* merged(left: readonly string[], right: readonly string[]): Iterable<string> {
-  for (let inLeft = 0, inRight = 0; inLeft < left.length || inRight < right.length; ) {
+  for (let inLeft = 0, inRight = 0; inLeft < left.length || inRight < right.length;) {
     const one = left[inLeft]
     const other = right[inRight]
     const next = other === undefined || (one !== undefined && one < other) ? one! : other

@@ -12,7 +12,7 @@ const IGNORE_CASE = '(?i)'
 /** Parses a list of rules. Throws WeirError INVALID_CONFIG if a rule is invalid. */
 export function parsePrincipalMapping(text: string): PrincipalMapping {
   const rules: PrincipalMapping[] = []
-  for (let rest = text; rest !== ''; ) {
+  for (let rest = text; rest !== '';) {
     const match = RULE.exec(rest)
     if (match === null) throw invalidRule(rest, 'expected DEFAULT or RULE:pattern/replacement/[LU]')
     const [whole, isDefault, pattern, replacement = '', letterCase = ''] = match

@@ -12,7 +12,7 @@ export function isError<Kind extends Error = Error>(value: unknown, type?: Class
 export function isInstance<Instance>(value: unknown, type: Class<Instance>): value is Instance {
   if (value instanceof type) return true
   if (typeof value !== 'object') return false
-  for (let link = value; link !== null; ) {
+  for (let link = value; link !== null;) {
     link = Object.getPrototypeOf(link) as object | null
     if (link?.constructor?.name === type.name) return true
   }

@@ -45,7 +45,7 @@ function directFile(fd: number, path: string): WriteThroughFile {
 }
 
 async function writeAll(fd: number, bytes: Uint8Array, position: number): Promise<void> {
-  for (let done = 0; done < bytes.length; ) {
+  for (let done = 0; done < bytes.length;) {
     done += (await write(fd, bytes, done, bytes.length - done, position + done)).bytesWritten
   }
 }

@@ -143,7 +143,7 @@ function malformed(type: protobuf.Type, error: unknown): RangeError {
 function* encodeInSlices(encode: Codec['encode'], message: MessageFields, list: string): Steps<Uint8Array> {
   const items = message[list] as RepeatedField
   const parts = [encode({ ...message, [list]: [] })]
-  for (let from = 0, count = 1; from < items.length; ) {
+  for (let from = 0, count = 1; from < items.length;) {
     yield
     const part = encode({ [list]: items.slice(from, (from += count)) })
     parts.push(part)

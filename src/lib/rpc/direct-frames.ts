@@ -89,7 +89,7 @@ export class DirectFrameReader {
    * stream cannot be read further.
    */
   push(bytes: Uint8Array): void {
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       if (this.#headBytes < FRAME_HEAD_BYTES) {
         this.#head[this.#headBytes++] = bytes[at++]!
         if (this.#headBytes === FRAME_HEAD_BYTES) this.#begin()

@@ -23,7 +23,7 @@ export async function scanFrames(
 ): Promise<void> {
   const fileBytes = file.size()
   let buffer = new Uint8Array(Math.min(CHUNK_BYTES, fileBytes))
-  for (let position = 0; position < fileBytes; ) {
+  for (let position = 0; position < fileBytes;) {
     const chunk = buffer.subarray(0, await file.read(buffer, position))
     if (chunk.length === 0) return
     let at = 0

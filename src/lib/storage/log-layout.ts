@@ -134,7 +134,7 @@ export function encodeEpochEntry({ epoch, name, sequence, startOffset }: EpochEn
 
 /** Yields the valid entries of an epoch journal file. An invalid entry does not hide the later ones. */
 export function* decodeEpochEntries(bytes: Uint8Array): Iterable<EpochEntry> {
-  for (let at = 0; at + EPOCH_HEADER_BYTES < bytes.length; ) {
+  for (let at = 0; at + EPOCH_HEADER_BYTES < bytes.length;) {
     // A directory name has at most 255 characters.
     const end = at + EPOCH_HEADER_BYTES + bytes[at + EPOCH_HEADER_BYTES - 1]!
     if (end > bytes.length || !isSealed(bytes, at, bytes.subarray(at + CRC_BYTES, end))) {

@@ -78,7 +78,7 @@ export function dueTick(timing: Timing, firstMs: number, nowMs: number): DueTick
     tickMs = nextMs
   }
   // A binary search for the last late tick. There is none after `endMs`.
-  for (let endMs = lateMs; tickMs < endMs; ) {
+  for (let endMs = lateMs; tickMs < endMs;) {
     const middleMs = Math.floor((tickMs + endMs) / 2)
     const nextMs = nextLateTick(middleMs)
     if (nextMs === undefined) endMs = middleMs

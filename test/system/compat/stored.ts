@@ -229,7 +229,7 @@ export async function storedBatches(weir: Weir, topic: string, partition: number
   const batches: StoredBatch[] = []
   const deadlineMs = systemClock().monotonicMs() + TIMEOUT_MS
   try {
-    for (let offset = start!.offset; offset < end!.offset; ) {
+    for (let offset = start!.offset; offset < end!.offset;) {
       const {
         partitions: [found]
       } = await peer.call(

@@ -45,7 +45,7 @@ describe('explain names the cause of a fault in a group or transaction', () => {
 
   /** Consumes and commits until the given number of records, or a few more, have been read. */
   async function consume(consumer: GroupConsumer, records: number): Promise<void> {
-    for (let read = 0; read < records; ) read += (await consumer.poll(1_000)).length
+    for (let read = 0; read < records;) read += (await consumer.poll(1_000)).length
     await consumer.commit()
   }
 

@@ -279,7 +279,9 @@ describe('the manual: the common tasks of the guides', () => {
   walkthrough(
     'docs/upgrading.md',
     () => ONE_BROKER,
-    async (follow) => void (await follow('Rolling upgrade'))
+    async (follow) => {
+      await follow('Rolling upgrade')
+    }
   )
 
   it('has a walkthrough for every guide that shows output', () => {

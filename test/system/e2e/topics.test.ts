@@ -32,7 +32,8 @@ describe('topics under load', () => {
   it('adds partitions while a broker and the active controller are down', async () => {
     const { topic, ledger } = await fixture.startWorkload({ partitions: 1 })
     const [down] = fixture.cluster.brokers
-    await Promise.all([down!.kill(), (await fixture.activeController()).kill()])
+    const controller = await fixture.activeController()
+    await Promise.all([down!.kill(), controller.kill()])
     await fixture.weir.admin.addPartitions(topic, 3)
     await ledger.progress()
     await down!.restart()

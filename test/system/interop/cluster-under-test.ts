@@ -125,7 +125,7 @@ export class ClusterUnderTest implements AsyncDisposable {
     const found: { readonly value: string }[] = []
     const deadlineMs = performance.now() + OPEN_TRANSACTION_MS
     try {
-      for (let offset = 0; ; ) {
+      for (let offset = 0; ;) {
         const { responses } = await client.send(fetch, 4, {
           maxWaitMs: 100,
           minBytes: 1,

@@ -5,7 +5,7 @@
  * real time, throws an error with the last description.
  */
 export async function within(timeoutMs: number, reason: () => Promise<string | undefined>): Promise<void> {
-  for (const deadlineMs = performance.now() + timeoutMs; ; ) {
+  for (const deadlineMs = performance.now() + timeoutMs; ;) {
     const unmet = await reason()
     if (unmet === undefined) return
     if (performance.now() > deadlineMs) throw new Error(`timed out after ${timeoutMs} ms: ${unmet}`)

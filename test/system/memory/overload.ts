@@ -186,7 +186,7 @@ async function roundTrips(kafka: KafkaClient, signal: AbortSignal): Promise<numb
     const { errorCode, baseOffset } = (await kafka.send(produce, PRODUCE_VERSION, request)).responses[0]!
       .partitionResponses[0]!
     if (errorCode !== 0) throw new Error(`the healthy client got error ${errorCode}`)
-    for (let bytes = 0; bytes === 0; ) {
+    for (let bytes = 0; bytes === 0;) {
       const { responses } = await kafka.send(fetchApi, FETCH_VERSION, fetchRequest('healthy', 1, baseOffset))
       bytes = responses[0]!.partitions[0]!.records?.length ?? 0
     }

@@ -88,7 +88,7 @@ async function work(member: ShareMember, records: number): Promise<void> {
   })
   await member.take(1)
   await member.acknowledge([release(0)])
-  for (let last = 0; last < records; ) {
+  for (let last = 0; last < records;) {
     const deliveries = await member.take(Math.min(records - last, 1_000))
     last = deliveries.at(-1)!.offset
     const error = await member.acknowledge([accept(deliveries[0]!.offset, last)])

@@ -138,7 +138,7 @@ function writeLog(dir: string, { keys, records, valueBytes }: LogShape) {
   while (offset < records) {
     const base = offset
     const parts: Uint8Array[] = []
-    for (let size = 0; size < SEGMENT_BYTES && offset < records; ) {
+    for (let size = 0; size < SEGMENT_BYTES && offset < records;) {
       const batch = buildBatch(
         Array.from({ length: perBatch }, (_unset, index) => ({
           key: Buffer.from(`key ${((offset + index) * 7_919) % keys}`),

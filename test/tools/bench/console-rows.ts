@@ -65,7 +65,7 @@ async function fill({ weir }: BenchContext, topic: string): Promise<number> {
   const items = JSON.stringify(Array.from({ length: 25 }, (_, n) => ({ sku: `SKU-${1000 + n}`, price: 10.5 + n, n })))
   const producer = weir.producer({ batchBytes: 131_072, lingerMs: 5 })
   let id = 0
-  for (let bytes = 0; bytes < SEARCHED_BYTES; ) {
+  for (let bytes = 0; bytes < SEARCHED_BYTES;) {
     const values = Array.from({ length: RECORDS_PER_FLUSH }, () => `{"items":${items},"id":${++id}}`)
     await Promise.all(values.map((value) => producer.send({ topic, value })))
     bytes += values.reduce((sum, { length }) => sum + length, 0)

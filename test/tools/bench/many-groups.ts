@@ -40,7 +40,7 @@ export class ManyGroups {
    */
   async create(createGroup: CreateGroup): Promise<number> {
     const beganMs = performance.now()
-    for (let left = this.groupIds; left.length > 0; ) {
+    for (let left = this.groupIds; left.length > 0;) {
       left = await this.#createSome(await this.coordinators(left), createGroup, beganMs + CREATE_TIMEOUT_MS)
       if (left.length > 0 && performance.now() - beganMs > CREATE_TIMEOUT_MS) {
         const created = this.groupIds.length - left.length

@@ -36,7 +36,7 @@ export async function shrink(addresses: BrokerAddresses, found: Divergence, limi
     }
   }
   for (let index = best.exchanges.length - 1; index >= 0; index--) {
-    for (let skipped = 0; ; ) {
+    for (let skipped = 0; ;) {
       const exchange = best.exchanges[index]
       if (exchange === undefined || !('request' in exchange.step)) break
       const request = withoutOneElement(exchange.step.request)[skipped]

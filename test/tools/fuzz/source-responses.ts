@@ -62,10 +62,16 @@ async function converse(api: Api, random: SeededRandom, conversation: string[]):
 }
 
 async function call(source: KafkaSource, api: Api, random: SeededRandom): Promise<void> {
-  if (HANDSHAKE_APIS.includes(api)) return void (await source.metadata())
+  if (HANDSHAKE_APIS.includes(api)) {
+    await source.metadata()
+    return
+  }
   const connection = await source.connect('kafka1:9092')
   if (api.key !== fetch.key) {
-    return void (await connection.send(api, sampleStruct(api.request, connection.versionOf(api), random, SHORT)))
+    {
+      await connection.send(api, sampleStruct(api.request, connection.versionOf(api), random, SHORT))
+      return
+    }
   }
   const { response } = await connection.fetch({ maxWaitMs: 0, minBytes: 0, topics: [] })
   for (const { records } of response.responses.flatMap(({ partitions }) => partitions)) {

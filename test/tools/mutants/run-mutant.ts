@@ -44,7 +44,7 @@ export interface MutantResult {
 /** Runs seeds 1 to `seeds` against the build in `tree`. Skips seeds that also fail without the mutant. */
 export async function runMutant(mutant: Mutant, tree: string, seeds: number): Promise<MutantResult> {
   let seconds = 0
-  for (let first = 1; ; ) {
+  for (let first = 1; ;) {
     const result = await runSeeds(mutant, tree, first, seeds)
     seconds += result.seconds
     const seed = result.killedAfter

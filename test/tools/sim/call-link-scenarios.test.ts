@@ -13,7 +13,9 @@ describe('small call scenarios', () => {
       await weir.admin.createTopic({ name: 'jobs', assignment: [1, 2, 3].map((id) => [id, (id % 3) + 1]) })
       let done = 0
       const rateLimit = { max: 100, durationMs: 1_000 }
-      const worker = weir.worker({ topics: ['jobs'], group: 'g', rateLimit }, () => void done++)
+      const worker = weir.worker({ topics: ['jobs'], group: 'g', rateLimit }, () => {
+        done++
+      })
       const producer = weir.producer({ transactionalId: 'billing' })
       const runJobs = async (total: number) => {
         await producer.transaction(async (one) => {

@@ -24,7 +24,7 @@ async function copy(consumer: GroupConsumer, transaction: Transaction, maxWaitMs
 }
 
 async function copyAtLeast(count: number, consumer: GroupConsumer, transaction: Transaction): Promise<void> {
-  for (let copied = 0; copied < count; ) copied += await copy(consumer, transaction)
+  for (let copied = 0; copied < count;) copied += await copy(consumer, transaction)
 }
 
 /** Lets the members take turns copying the remaining records, and returns the committed output. */

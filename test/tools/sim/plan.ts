@@ -257,7 +257,7 @@ export interface PlannedFault {
 export function drawFaults({ faultsMs, faultEveryMs, script, weights }: Plan): readonly PlannedFault[] {
   const faults: PlannedFault[] = []
   const sum = weights.reduce((total, [, weight]) => total + weight, 0)
-  for (let atMs = 0; ; ) {
+  for (let atMs = 0; ;) {
     const name = `fault ${faults.length}`
     const random = script.randomFor(name)
     atMs += faultEveryMs * (0.1 + 1.8 * unit(random))

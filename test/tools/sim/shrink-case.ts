@@ -75,7 +75,7 @@ class Shrinker {
   /** Tries to reproduce the failure with a shorter fault phase. Shorter runs are faster and have fewer steps. */
   async #shorten(first: SeedOutcome): Promise<{ readonly ms: number | undefined; readonly steps: readonly string[] }> {
     let best = { ms: this.#given.ms, steps: first.steps }
-    for (let wholeMs = first.virtualMs; ; ) {
+    for (let wholeMs = first.virtualMs; ;) {
       const lengths = [0.25, 0.5, 0.75].map((part) => Math.round(part * wholeMs))
       const outcomes = await Promise.all(lengths.map((ms) => this.#failsAlike({ ...this.#given, ms })))
       const at = outcomes.findIndex((outcome) => outcome !== undefined && outcome.steps.length < best.steps.length)

@@ -22,7 +22,7 @@ const DOUBT = 0.1
 /** Removes steps until no more can be removed or time is up, and returns the shortest failing run. */
 export async function shrink(steps: readonly string[], options: ShrinkOptions): Promise<readonly string[]> {
   let best = await fewClients(steps, options)
-  for (let before = Infinity; best.length < before && !options.isTimeUp(); ) {
+  for (let before = Infinity; best.length < before && !options.isTimeUp();) {
     // Repeat, because removing some steps can make other steps unnecessary.
     before = best.length
     best = await reduce(best, options)

@@ -157,7 +157,9 @@ describe('wrong clock scenarios', () => {
       await world.sleep(2_000)
       for (const node of running) node.start()
       let started = 0
-      const worker = weir.worker({ group: 'jobs', topics: ['t'], onWarning: noop }, () => void started++)
+      const worker = weir.worker({ group: 'jobs', topics: ['t'], onWarning: noop }, () => {
+        started++
+      })
       expect(await world.until(() => started === VALUES.length, 90_000), 'all jobs started').to.equal(true)
       expect((await findings(fixture)).join()).to.include('have not agreed on the time')
       await worker.close()

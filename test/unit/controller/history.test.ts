@@ -49,7 +49,9 @@ class Node {
     metrics: new FakeMetrics(),
     wallMs: () => this.nowMs,
     observe: () => this.observed,
-    keepAlive: () => void this.steps++,
+    keepAlive: () => {
+      this.steps++
+    },
     postpone: (task) => void this.postponed.push(task),
     queueMax: 100,
     propose: (data) => this.log.push({ index: this.log.length + 1, term: 1, data }) > 0,

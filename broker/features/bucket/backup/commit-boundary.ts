@@ -136,7 +136,7 @@ export class CommitBoundary {
   /** Counts the samples that end at or before `offset`. */
   #search(partition: number, offset: number): number {
     let low = 0
-    for (let high = this.#samples.length; low < high; ) {
+    for (let high = this.#samples.length; low < high;) {
       const middle = (low + high) >>> 1
       if (this.#samples[middle]![partition]! <= offset) low = middle + 1
       else high = middle

@@ -46,7 +46,7 @@ export class CutReader {
   async readAll(from: number, endOffset: number, bytesMax: number): Promise<Uint8Array | 'different' | 'unreadable'> {
     const parts: Uint8Array[] = []
     let offset = from
-    for (let bytes = 0; offset < endOffset; ) {
+    for (let bytes = 0; offset < endOffset;) {
       const read = await this.read(offset, endOffset)
       if (typeof read === 'string' || offset < this.#cut.pin.firstOffset) return 'unreadable'
       const { length } = read

@@ -79,7 +79,7 @@ async function readCommits(
 ): Promise<Links | undefined> {
   const links = new Links()
   const endOffset = log.logEndOffset
-  for (let offset = from; offset < endOffset; ) {
+  for (let offset = from; offset < endOffset;) {
     if (!(await mayRead())) return undefined
     const { bytes, nextOffset } = await log.read({ offset, endOffset, maxBytes: READ_BYTES, atLeastOneBatch: true })
     for (const at of batchesIn(bytes)) {

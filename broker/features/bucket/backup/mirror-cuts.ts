@@ -164,7 +164,8 @@ export class MirrorCuts {
     state: SourceState,
     hasOtherCommits: boolean
   ): Promise<readonly number[]> {
-    const { byMirror, partitions, ends = partitions.map(() => 0) } = state
+    const { byMirror, partitions } = state
+    const ends = state.ends ?? partitions.map(() => 0)
     const reported = await attempt.reportCopies(partitions, ends)
     const first = hasOtherCommits ? reported.map((one) => ({ ...one, lacksCommits: true })) : reported
     if (first.every(({ commits, lacksCommits }) => commits.length === 0 && !lacksCommits)) return ends

@@ -125,7 +125,7 @@ export class LogRestorer {
     const { clock, timers } = this.#deps
     const { leaderEpoch, log } = run.partition
     const repairs = new GroupRepairs()
-    for (let offset = log.logStartOffset; offset < log.logEndOffset && !run.signal.aborted; ) {
+    for (let offset = log.logStartOffset; offset < log.logEndOffset && !run.signal.aborted;) {
       const read = await log.read({ offset, endOffset: log.logEndOffset, maxBytes: BATCH_BYTES, atLeastOneBatch: true })
       if (read.nextOffset <= offset) throw weirError('KAFKA_STORAGE_ERROR', `cannot read offset ${offset}`)
       repairs.scan(read.bytes)

@@ -51,7 +51,7 @@ export interface PurgeCheck {
 export async function findPurged(check: PurgeCheck): Promise<string | undefined> {
   const { aborted, lost } = await findOutcomes(check)
   if (lost !== undefined) return `the outcome of the transaction that begins at offset ${lost}`
-  for (let from = check.startOffset; from < check.endOffset; ) {
+  for (let from = check.startOffset; from < check.endOffset;) {
     const { keys, nextOffset } = await findRemovedKeys(check, from, aborted)
     if (keys.size > 0) await dropRewrittenKeys(check, keys)
     const [offset] = keys.values()
@@ -115,7 +115,7 @@ async function findRemovedKeys(check: PurgeCheck, from: number, abortedLater: Re
       else if (crcOf(theirs) !== crcOf(batch)) retained = offsetsIn(theirs)
     }
     if (retained === undefined && keys.size === 0) continue
-    for (const walker = readableKeys(batch, 0); walker?.next() === true; ) {
+    for (const walker = readableKeys(batch, 0); walker?.next() === true;) {
       if (walker.keyLength < 0 || walker.offset < from) continue
       const key = hashOf(check.secret, walker)
       if (walker.hasValue && retained?.has(walker.offset) === false) keys.set(key, walker.offset)
@@ -128,7 +128,7 @@ async function findRemovedKeys(check: PurgeCheck, from: number, abortedLater: Re
 async function dropRewrittenKeys({ endOffset, readSource, secret }: PurgeCheck, keys: Map<number, number>) {
   for await (const { batch, isAborted } of batchesFrom(readSource, endOffset)) {
     if (isAborted || isControl(batch)) continue
-    for (const walker = readableKeys(batch, 0); walker?.next() === true; ) {
+    for (const walker = readableKeys(batch, 0); walker?.next() === true;) {
       if (walker.keyLength >= 0) keys.delete(hashOf(secret, walker))
     }
     if (keys.size === 0) return
@@ -139,7 +139,7 @@ async function* batchesFrom(
   read: ReadPage,
   offset: number
 ): AsyncGenerator<{ readonly batch: Uint8Array; readonly isAborted: boolean }, undefined> {
-  for (let next = offset; ; ) {
+  for (let next = offset; ;) {
     const page = await read(next)
     if (page === undefined) return undefined
     const upcoming = page.aborted.toSorted((a, b) => b.firstOffset - a.firstOffset)
@@ -156,7 +156,7 @@ async function* batchesFrom(
 
 function offsetsIn(batch: Uint8Array): ReadonlySet<number> {
   const offsets = new Set<number>()
-  for (const walker = readableKeys(batch, 0); walker?.next() === true; ) offsets.add(walker.offset)
+  for (const walker = readableKeys(batch, 0); walker?.next() === true;) offsets.add(walker.offset)
   return offsets
 }
 

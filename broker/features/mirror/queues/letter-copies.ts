@@ -124,7 +124,7 @@ export class LetterCopies {
     if (first === undefined || (await lacking(first)).length > 0) {
       const target = { ...(await this.#deps.letters.internalTarget(this.#queue)), canWait: true }
       const sender = new LetterSender(this.#deps, this.#queue, true)
-      for (let left = await lacking(target); left.length > 0; ) {
+      for (let left = await lacking(target); left.length > 0;) {
         const fetched = (await round.fetch(left)).slice(0, left.length)
         if (fetched.length === 0) throw weirError('UNKNOWN_SERVER_ERROR', 'the source returned no dead letter')
         const letters = fetched.map((one, at) => toLetter(left[at]!.offset, one))

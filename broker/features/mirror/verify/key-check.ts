@@ -135,7 +135,7 @@ export class KeyCheck {
     const states = batch.isTransactional(one)
       ? getOrCreate(scan.open, producerId, () => new Map<number, KeyState>())
       : scan.keys
-    for (const walker = readableKeys(one, 0); walker?.next() === true; ) {
+    for (const walker = readableKeys(one, 0); walker?.next() === true;) {
       const { bytes, hasValue, keyFrom, keyLength, offset } = walker
       const key = keyLength < 0 ? -1 : shortKeyHash(this.#secret, bytes, keyFrom, keyLength)
       const isRewritten = offset >= this.#endOffset

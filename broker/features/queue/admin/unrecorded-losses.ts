@@ -49,7 +49,7 @@ export async function recordStoredLosses(
     const losses = state === undefined ? [] : lossesOf(state, typeof start === 'number' ? start : 0)
     return losses.map((loss) => ({ ...loss, group, topicId, partition }))
   })
-  for (const losses = found.flat(); losses.length > 0; ) {
+  for (const losses = found.flat(); losses.length > 0;) {
     const next = losses.splice(0, CONCURRENT_REPORTS)
     const failed = next[(await Promise.all(next.map(deps.recordJobLoss))).indexOf(false)]
     if (failed === undefined) continue

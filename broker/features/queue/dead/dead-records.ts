@@ -129,7 +129,7 @@ export class DeadRecords {
   async #writeAll(states: RecordStates<unknown>): Promise<void> {
     const owner = this.#owner
     this.#isWriting = true
-    for (let failures = 0; owner.states()?.hasDead === true; ) {
+    for (let failures = 0; owner.states()?.hasDead === true;) {
       this.fault = await this.#write(states)
       failures = this.fault === undefined ? 0 : failures + 1
       if (this.fault === undefined || owner.states() === undefined) continue

@@ -124,7 +124,7 @@ export function messageOf({ headerBytes, headerCount }: Content): Uint8Array | u
 /** True if all records of an uncompressed batch are letters from one topic, as in a broker's batch. */
 export function isLetterBatch(batch: Uint8Array): boolean {
   let topicId: string | undefined
-  for (const record = new RecordWalker(batch, 0); record.next(); ) {
+  for (const record = new RecordWalker(batch, 0); record.next();) {
     const { headers } = fromLetter(record)
     topicId ??= headers['topic.id']
     if (headers['topic.id'] !== topicId || BASIC.some((name) => headers[name] === undefined)) return false

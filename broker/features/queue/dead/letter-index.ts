@@ -126,7 +126,7 @@ export class LetterIndex implements Omit<PageSource, 'totals'> {
   loadPage(number: number, bytes: Uint8Array): Fault | undefined {
     const from = new ByteReader(bytes)
     const page = this.#addPage(number, { topicId: from.string(), partition: from.uvarint() }, from.int8() === 1)
-    for (let offset = 0, letter = 0; from.remaining > 0 && from.fault === undefined; ) {
+    for (let offset = 0, letter = 0; from.remaining > 0 && from.fault === undefined;) {
       this.#append(page, (offset += from.varlong()), (letter += from.varlong()))
     }
     return from.fault === undefined ? undefined : fault('INVALID_RECORD', `invalid index of dead jobs: ${from.fault}`)

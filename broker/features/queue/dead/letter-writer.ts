@@ -84,7 +84,7 @@ export class DeadLetterWriter {
       for (let offset = first; offset <= last && dead.length < PASS_RECORDS; offset++) dead.push({ ...failure, offset })
     try {
       this.#namedTarget()
-      for (let index = 0; index < dead.length; ) index = await this.#addBatch(dead, index)
+      for (let index = 0; index < dead.length;) index = await this.#addBatch(dead, index)
       await this.#flush()
       return this.#oversized
     } catch (error) {

@@ -49,7 +49,7 @@ async function firstRecord(letters: LetterTopics, jobs: DeadJobs, offset: number
   let isFound = false
   while (!isFound && record.next()) isFound = record.offset >= offset
   const end = isFound ? record.offset : lastOffset(batch) + 1
-  for (let from = offset; ; ) {
+  for (let from = offset; ;) {
     const [next = Infinity] = jobs.redriven.offsetsFrom(from, 1)
     // A batch without a redriven job stays as it is, because it may belong to an aborted transaction.
     if (next > lastOffset(batch) || (next >= end && isControl(batch))) return batch

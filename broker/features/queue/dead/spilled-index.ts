@@ -181,7 +181,7 @@ function deadIn({ endOffset, from, startOffset }: Chunk, entries: readonly Index
 /** Encodes each run of consecutive offsets as its distance from the previous run, and its length. */
 function packOffsets(entries: readonly IndexEntry[]): Uint8Array {
   const to = new ByteWriter()
-  for (let index = 0, end = 0; index < entries.length; ) {
+  for (let index = 0, end = 0; index < entries.length;) {
     const first = entries[index]!.offset
     to.varlong(first - end)
     for (end = first; entries[index]?.offset === end; index++) end++
@@ -194,7 +194,7 @@ function packOffsets(entries: readonly IndexEntry[]): Uint8Array {
 function withoutCopies({ offsets, position: letter }: Chunk): readonly IndexEntry[] {
   const from = new ByteReader(offsets)
   const entries = [] as IndexEntry[]
-  for (let offset = 0; from.remaining > 0 && from.fault === undefined; ) {
+  for (let offset = 0; from.remaining > 0 && from.fault === undefined;) {
     offset += from.varlong()
     for (let left = Math.min(from.uvarint(), CHUNK_ENTRIES); left > 0; left--)
       entries.push({ offset: offset++, letter, hasCopy: false })

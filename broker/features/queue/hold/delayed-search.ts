@@ -82,7 +82,7 @@ export class DelayedSearch {
       this.abandoned = this.#dueMs = undefined
     }
     if (this.#dueMs !== undefined && this.#isAbandoned(this.#dueMs)) this.#dueMs = undefined
-    for (let previous = -1; previous < this.#offset && this.#offset < this.#end && this.#dueMs === undefined; ) {
+    for (let previous = -1; previous < this.#offset && this.#offset < this.#end && this.#dueMs === undefined;) {
       previous = this.#offset
       await this.#deps.reads.run(() => this.#step())
     }
@@ -129,7 +129,7 @@ export class DelayedSearch {
 
   #searchRecords(batch: Uint8Array): void {
     try {
-      for (const walker = new RecordWalker(batch, 0); this.#dueMs === undefined && walker.next(); ) {
+      for (const walker = new RecordWalker(batch, 0); this.#dueMs === undefined && walker.next();) {
         const { offset, timestamp } = walker
         const dueMs = offset < this.#offset ? 0 : readDueTime(walker)
         // A dead letter keeps the due time of its job, but is not a job.

@@ -77,7 +77,7 @@ export class CanceledJobs implements PageSource {
       this.#forgottenBefore = from.varlong()
     } else {
       const bounds: number[] = []
-      for (let offset = (page - 1) * PAGE_OFFSETS; from.remaining > 0 && from.fault === undefined; )
+      for (let offset = (page - 1) * PAGE_OFFSETS; from.remaining > 0 && from.fault === undefined;)
         bounds.push((offset += from.uvarint()), (offset += from.uvarint()))
       if (!(bounds.at(-1)! <= page * PAGE_OFFSETS)) from.fail(`page ${page} is empty or exceeds its offsets`)
       this.#pages.set(page, bounds)

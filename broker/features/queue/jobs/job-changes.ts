@@ -139,7 +139,7 @@ async function change<T>(view: JobView, apply: () => T): Promise<T> {
 /** Waits for a while if the scan is at work and has yet to pass `offset`, as in a queue that was just opened. */
 async function awaitScan({ clock, schedule, states, timers }: JobView, offset: number): Promise<void> {
   const deadlineMs = clock.monotonicMs() + SCAN_MS
-  for (let isIdle = false; !isIdle && offset >= states.endOffset && clock.monotonicMs() < deadlineMs; ) {
+  for (let isIdle = false; !isIdle && offset >= states.endOffset && clock.monotonicMs() < deadlineMs;) {
     isIdle = await withTimeout(timers, schedule.catchUp(), SCAN_CHECK_MS, () => new Error()).then(
       () => true,
       () => false

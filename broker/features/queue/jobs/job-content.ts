@@ -30,7 +30,7 @@ export async function readRecord(reader: BatchReader, offset: number): Promise<F
 }
 
 export function recordIn(batch: Uint8Array, offset: number): RecordWalker | undefined {
-  for (const walker = new RecordWalker(batch, 0); walker.next(); ) if (walker.offset === offset) return walker
+  for (const walker = new RecordWalker(batch, 0); walker.next();) if (walker.offset === offset) return walker
   return undefined
 }
 
@@ -39,7 +39,7 @@ export function contentOf(record: RecordWalker, bytesMax: number): JobContent {
   const { headerCount, key, timestamp, value } = record
   const cursor = record.headerCursor()
   const headers: Header[] = []
-  for (let room = bytesMax; headers.length < Math.min(headerCount, HEADERS_MAX); ) {
+  for (let room = bytesMax; headers.length < Math.min(headerCount, HEADERS_MAX);) {
     const name = cursor.nullableBytes('a header key') ?? []
     const bytes = cursor.nullableBytes('a header value')
     // Decoding replaces an invalid byte with three bytes.

@@ -30,7 +30,7 @@ export class Arrivals {
   /** Returns the offset after those that had arrived at a time. For a time before loading, it is an upper bound. */
   endAt(timeMs: number): number {
     let low = 0
-    for (let high = this.#timesMs.length; low < high; ) {
+    for (let high = this.#timesMs.length; low < high;) {
       const middle = (low + high) >>> 1
       if (this.#timesMs[middle]! <= timeMs) low = middle + 1
       else high = middle

@@ -63,7 +63,7 @@ export class KeyIndex {
 
 function indexOf({ head, offsets }: Lane, offset: number): number {
   let low = head
-  for (let high = offsets.length; low < high; ) {
+  for (let high = offsets.length; low < high;) {
     const middle = (low + high) >>> 1
     if (offsets[middle]! < offset) low = middle + 1
     else high = middle

@@ -122,7 +122,7 @@ export class ParkedPage {
     // Offsets are distinct, so this is a lower bound. In a backlog, they are consecutive and it is exact.
     let low = Math.min(Math.max(this.size - 1 - (this.lastOffset - offset), 0), this.size) | 0
     if (low === this.size || this.offsetAt(low) >= offset) return low
-    for (let high = this.size; low < high; ) {
+    for (let high = this.size; low < high;) {
       const middle = (low + high) >>> 1
       if (this.offsetAt(middle) < offset) low = middle + 1
       else high = middle

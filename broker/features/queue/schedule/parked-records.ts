@@ -278,7 +278,7 @@ export class ParkedRecords {
   /** Returns the position of the first page that ends at or after `offset`. */
   #positionOf(offset: number): number {
     let low = 0
-    for (let high = this.#slots.length; low < high; ) {
+    for (let high = this.#slots.length; low < high;) {
       const middle = (low + high) >>> 1
       if (this.#slots[middle]!.page.lastOffset < offset) low = middle + 1
       else high = middle

@@ -67,7 +67,7 @@ export async function scan(reader: BatchReader, from: number, last: number, rule
 function scanBatch(batch: Uint8Array, first: number, last: number, rules: ScanRules, to: ScannedRecord[]): void {
   let offset = first
   try {
-    for (const walker = new RecordWalker(batch, 0); walker.next() && walker.offset <= last; ) {
+    for (const walker = new RecordWalker(batch, 0); walker.next() && walker.offset <= last;) {
       if (walker.offset < offset) continue
       to.push(scanRecord(walker, rules))
       offset = walker.offset + 1

@@ -85,7 +85,7 @@ export class BatchRouter {
   async store(call: RoutedCall, partitions: readonly BatchQueue[], outcome: CallOutcome): Promise<void> {
     const { clock, random, timers } = this.#deps
     let queues = partitions
-    for (let attempt = 0; ; ) {
+    for (let attempt = 0; ;) {
       const failure = await this.#sendNextBatches(call, queues, outcome)
       queues = queues.filter(({ length }) => length > 0)
       if (queues.length === 0) return

@@ -59,7 +59,7 @@ export class DirectoryStore implements StoreCalls {
       }
       if (!canSyncDirectories()) return
       // Another broker may have created a parent, and not synced it yet.
-      for (let dir = path; dir !== (created === undefined ? this.#root : dirname(created)); ) {
+      for (let dir = path; dir !== (created === undefined ? this.#root : dirname(created));) {
         dir = dirname(dir)
         syncDirectorySync(dir)
       }

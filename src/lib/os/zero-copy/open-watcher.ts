@@ -75,7 +75,7 @@ export class OpenWatcher {
   /** Brings all watches up to date. */
   poll(): void {
     const events = this.#events
-    for (let bytes = events.byteLength; bytes === events.byteLength; ) {
+    for (let bytes = events.byteLength; bytes === events.byteLength;) {
       bytes = this.#calls.read(this.#fd, events, events.byteLength)
       for (let at = 0; at < bytes / events.BYTES_PER_ELEMENT; at += EVENT_INTEGERS) {
         const mask = events[at + 1]!

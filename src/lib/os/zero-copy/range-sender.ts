@@ -69,7 +69,7 @@ export class RangeSender {
   }
 
   async #sendRange(range: FileRange): Promise<void> {
-    for (let done = 0; done < range.length; ) {
+    for (let done = 0; done < range.length;) {
       if (this.#bytesSinceYield >= BYTES_PER_TICK)
         this.#bytesSinceYield = await new Promise((next) => setImmediate(next, 0))
       const length = Math.min(range.length - done, CALL_BYTES_MAX)

@@ -17,7 +17,7 @@ export function findMatches(
   const lastPositions = new Int32Array(2 ** HASH_BITS).fill(-1)
   const end = input.length - tailBytes
   let literalsStart = 0
-  for (let at = 0; at + MIN_MATCH <= end; ) {
+  for (let at = 0; at + MIN_MATCH <= end;) {
     const word = view.getInt32(at, true)
     const hash = Math.imul(word, 0x9e3779b1) >>> (32 - HASH_BITS)
     const earlier = lastPositions[hash]!

@@ -25,7 +25,7 @@ export function lz4IntoScratch(frame: Uint8Array, maxBytes: number): Uint8Array 
   scratch.bytes.set(frame)
   const limit = Math.min(length + maxBytes, SCRATCH_BYTES)
   let to = length
-  for (let at = HEADER_BYTES; at + 4 <= length && to >= 0; ) {
+  for (let at = HEADER_BYTES; at + 4 <= length && to >= 0;) {
     const header = scratch.view.getInt32(at, true)
     at += 4
     if (header === 0) return at === length ? scratch.bytes.subarray(length, to) : undefined

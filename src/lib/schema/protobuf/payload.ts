@@ -176,7 +176,7 @@ function possibleTypes(file: DescFile, schema: CompiledSchema, payload: Uint8Arr
     .filter((type) => type.kind === 'message')
     .map((type) => layoutOf(type, schema.registry))
   const seen = new Set<number>()
-  for (const reader = new BinaryReader(payload); layouts.length > 1 && reader.pos < reader.len; ) {
+  for (const reader = new BinaryReader(payload); layouts.length > 1 && reader.pos < reader.len;) {
     const tag = skipField(reader)
     if (!tag) return [layouts[0]!.type]
     const [number, wireType] = tag

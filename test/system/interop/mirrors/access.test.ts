@@ -211,7 +211,9 @@ describeSource('that denies by default', {}, (source) => {
     }))
 
   it('objects whenever common names change a verdict @slow', () =>
-    withTarget({}, async (admin, clients) => void (await runCases(source, admin, clients))))
+    withTarget({}, async (admin, clients) => {
+      await runCases(source, admin, clients)
+    }))
 })
 
 describeSource('that allows by default @slow', OPEN, (source) => {

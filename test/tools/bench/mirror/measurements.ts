@@ -53,7 +53,7 @@ export async function measureLag({ clients, source, weir }: MirrorBench, topic: 
     expected = await countRecords(source, topic)
   }
   const read = async () => {
-    for (const deadlineMs = performance.now() + TIMEOUT_MS; lags.length < expected; ) {
+    for (const deadlineMs = performance.now() + TIMEOUT_MS; lags.length < expected;) {
       if (performance.now() > deadlineMs) throw new Error(`only ${lags.length} of ${expected} live records arrived`)
       for (const { timestamp } of await consumer.poll(100)) lags.push(Date.now() - timestamp)
     }

@@ -27,10 +27,10 @@ const reportInternalError = internalErrorReporter(
 
 const FAULTS = {
   compute: () => {
-    for (const start = cpuMs(); cpuMs() - start < BUSY_MS; );
+    for (const start = cpuMs(); cpuMs() - start < BUSY_MS;);
   },
   'compute in another thread': async () => {
-    for (const start = cpuMs(); cpuMs() - start < BUSY_MS; ) await promisify(pbkdf2)('', '', 200_000, 32, 'sha256')
+    for (const start = cpuMs(); cpuMs() - start < BUSY_MS;) await promisify(pbkdf2)('', '', 200_000, 32, 'sha256')
   },
   'stall without CPU': () => {
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2 * BUSY_MS)

@@ -79,7 +79,7 @@ export class FrameQueue {
   }
 
   push(bytes: Buffer): void {
-    for (let rest = bytes; rest.length > 0; ) {
+    for (let rest = bytes; rest.length > 0;) {
       const part = rest.subarray(0, this.#missing ?? this.#headerBytes - this.#current.length)
       rest = rest.subarray(part.length)
       if (this.#current.length < KEPT_BYTES_MAX) this.#current = Buffer.concat([this.#current, part])

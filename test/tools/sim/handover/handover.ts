@@ -39,7 +39,7 @@ export class Handover {
     const { cluster, plan, world } = this
     const epoch = () => topicByName(cluster.image!, '__consumer_offsets')!.partitions[0]!.leaderEpoch
     world.coverage.reached('handover: a client exits while its partitions are held')
-    for (let hasMoved = true; hasMoved; ) {
+    for (let hasMoved = true; hasMoved;) {
       const before = epoch()
       this.delayFor(plan.timeoutMs)
       hasMoved = await world.until(() => epoch() !== before, plan.timeoutMs, 250)

@@ -20,7 +20,7 @@ export async function runSimpleSubscriber(member: Member, options: Partial<Subsc
     const stream = new BufferedStream(member, pick(random, brokers), options, (response) =>
       receivedAtMs.set(response, world.nowMs)
     )
-    for (let response; (response = await stream.next()) !== undefined; ) {
+    for (let response; (response = await stream.next()) !== undefined;) {
       for (const record of response.records) {
         if (world.nowMs - receivedAtMs.get(response)! > BUFFER_MS_MAX) handover.delayFor(0)
         await member.apply(record)
@@ -84,7 +84,7 @@ class CarefulStream {
   async run(): Promise<void> {
     const stream = this.#stream
     void this.#sendHeartbeats()
-    for (let response; (response = await stream.next()) !== undefined && !this.#isDead; ) await this.#process(response)
+    for (let response; (response = await stream.next()) !== undefined && !this.#isDead;) await this.#process(response)
     stream.send(this.#position)
     await stream.close()
   }

@@ -74,7 +74,7 @@ export class TestMember {
 
 /** Sends heartbeats for all members in turn until their epochs and assignments stop changing. */
 export async function settleMembers(members: readonly TestMember[]): Promise<void> {
-  for (let before = ''; ; ) {
+  for (let before = ''; ;) {
     for (const member of members) await member.heartbeat()
     const now = JSON.stringify(members.map(({ epoch, owned }) => [epoch, owned]))
     if (now === before) return

@@ -185,7 +185,11 @@ describe('the cleaner', () => {
     const countReads = async (count: number) => {
       const { logs, time } = await openLogs(count, record('a', '1'), 0, [queue(0)])
       let reads = 0
-      Object.defineProperty(logs.at(-1)!, 'offline', { get: () => void reads++ })
+      Object.defineProperty(logs.at(-1)!, 'offline', {
+        get: () => {
+          reads++
+        }
+      })
       await time.advance(CHECK_MS)
       return reads
     }

@@ -94,7 +94,7 @@ describe('the records of an id batch', () => {
     ]
     const batch = buildBatch(lists.map((headers) => ({ key: null, value: Buffer.from('v'), headers, timestamp: 0 })))
     const ids = []
-    for (const walker = new RecordKeyWalker(batch, 0); walker.next(); ) {
+    for (const walker = new RecordKeyWalker(batch, 0); walker.next();) {
       const id = recordIdOf(walker)
       ids.push(id && Buffer.from(id).toString())
     }

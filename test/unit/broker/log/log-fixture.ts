@@ -196,7 +196,7 @@ export function orders(config: Partial<LogConfig> = {}, topicId = TOPIC_ID, part
 /** Reads all batches from the offset `from` onward through `PartitionLog.read`. */
 export async function readAll(log: PartitionLog, from = log.logStartOffset, maxBytes = 500): Promise<Uint8Array> {
   const parts: Uint8Array[] = []
-  for (let offset = from; offset < log.logEndOffset; ) {
+  for (let offset = from; offset < log.logEndOffset;) {
     const read: LogRead = await log.read({ offset, endOffset: log.logEndOffset, maxBytes, atLeastOneBatch: true })
     if (read.bytes.length === 0) break
     parts.push(Uint8Array.from(read.bytes))

@@ -37,7 +37,7 @@ describe('preallocation', () => {
     const fixture = await createLogFixture()
     const log = await fixture.open({}, SYNC)
     const zeros: number[] = []
-    for (let written = 0; written < 500_000; ) {
+    for (let written = 0; written < 500_000;) {
       const bytes = batch(0, { valueBytes: 1_000 })
       written += bytes.length
       log.append(bytes, 0)

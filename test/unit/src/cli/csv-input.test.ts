@@ -170,7 +170,12 @@ describe('weir produce --csv', () => {
 
   it('pauses within a chunk whose records are much larger than its rows', async () => {
     let records = 0
-    const sink = { parts: () => undefined, record: () => void records++ }
+    const sink = {
+      parts: () => undefined,
+      record: () => {
+        records++
+      }
+    }
     const input = new RecordInput({ form: 'csv', skipLines: 0, warn: () => undefined })
     await input.read(chunksOf([Buffer.from(`${'n'.repeat(100_000)}\n${'x\n'.repeat(1000)}`)]), sink).next()
     expect(records).to.equal(3)

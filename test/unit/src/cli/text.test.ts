@@ -83,7 +83,7 @@ describe('LineSplitter', () => {
     for (let round = 0; round < 200; round++) {
       const text = Array.from({ length: 30 }, () => (random() < 0.3 ? '\n' : 'x')).join('')
       const chunks: Buffer[] = []
-      for (let at = 0; at < text.length; ) {
+      for (let at = 0; at < text.length;) {
         const size = Math.floor(random() * 6)
         chunks.push(Buffer.from(text.slice(at, at + size)))
         at += size

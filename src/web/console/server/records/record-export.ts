@@ -42,7 +42,7 @@ export async function exportRecords({ clock, first, next, write }: RecordExport)
   const reported = new Set(omissionsOf(first).map(({ code }) => code))
   let unreported: SearchWarning | undefined
   let scannedBytes = 0
-  for (let page = first; ; ) {
+  for (let page = first; ;) {
     let text = ''
     for (const piece of linesOf(page.records)) {
       text += piece
@@ -107,7 +107,7 @@ function* jsonOf(bytes: Uint8Array | null): Generator<string> {
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
   const isText = isUtf8(buffer)
   yield isText ? '"' : '{"base64":"'
-  for (let start = 0; start < buffer.length; ) {
+  for (let start = 0; start < buffer.length;) {
     let end = Math.min(start + PIECE_BYTES, buffer.length)
     // A piece of text must not end before a continuation byte.
     if (isText) while (((buffer[end] ?? 0) & 0xc0) === 0x80) end++

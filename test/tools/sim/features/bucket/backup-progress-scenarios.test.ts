@@ -71,7 +71,9 @@ describe('the progress of the backup', function () {
         const send = (value: string) =>
           Promise.all([0, 1, 2].map((partition) => producer.send({ topic: 't', partition, value })))
         let packs = 0
-        store.onChange.add(({ operation, url }) => void (operation === 'put' && url.endsWith('.pack') && packs++))
+        store.onChange.add(({ operation, url }) => {
+          if (operation === 'put' && url.endsWith('.pack')) packs++
+        })
         await send('old')
         await backUp()
         const affects = ({ host }: { host: string }) => host === cluster.brokers[index]!.name

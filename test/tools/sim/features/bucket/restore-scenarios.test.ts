@@ -228,7 +228,9 @@ describe('a restored cluster', function () {
       const { archiveId } = await weir.admin.describeBackup()
       await destroy()
       const changed: string[] = []
-      store.onChange.add(({ host, url }) => void (/^[rq]/.test(host) && url.includes(archiveId) && changed.push(url)))
+      store.onChange.add(({ host, url }) => {
+        if (/^[rq]/.test(host) && url.includes(archiveId)) changed.push(url)
+      })
       const second = await addCluster('r')
       await restore(second.weir)
       await second.weir.admin.alterConfigs(...UNPAUSE)

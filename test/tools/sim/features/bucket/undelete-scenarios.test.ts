@@ -526,7 +526,15 @@ describe('undelete scenarios', () => {
     const starts: string[] = []
     let settled = 0
     const worker = s.weir.worker(
-      { group: 'q', topics: ['t'], attempts: 1, onWarning: noop, onSettled: () => void settled++ },
+      {
+        group: 'q',
+        topics: ['t'],
+        attempts: 1,
+        onWarning: noop,
+        onSettled: () => {
+          settled++
+        }
+      },
       ({ value }) => {
         starts.push(Buffer.from(value!).toString())
         if (starts.length === 2) throw new Error('failed')

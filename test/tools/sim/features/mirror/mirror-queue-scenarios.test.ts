@@ -164,7 +164,9 @@ describe('simulated mirrors: queues', () => {
       await source.weir.admin.resetQueue('q', 'start', { partitions: [{ topic: 't', partition: 0 }], execute: true })
       await admin.waitForMirror('m', WAIT)
       let jobs = 0
-      const worker = target.weir.worker(WORKER, () => void jobs++)
+      const worker = target.weir.worker(WORKER, () => {
+        jobs++
+      })
       await until(() => jobs === 2)
       await worker.close()
       const { groups, warnings } = await admin.waitForMirror('m', WAIT)
@@ -177,7 +179,9 @@ describe('simulated mirrors: queues', () => {
       const { source, target, until } = scenario
       await mirrorJobs(scenario)
       let jobs = 0
-      const worker = source.weir.worker(WORKER, () => void jobs++)
+      const worker = source.weir.worker(WORKER, () => {
+        jobs++
+      })
       await until(() => jobs === 2)
       await worker.close()
       await target.weir.admin.waitForMirror('m', WAIT)

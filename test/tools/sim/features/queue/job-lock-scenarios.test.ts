@@ -226,7 +226,9 @@ describe('the lock of a running job', () => {
       const { worker } = await queue.work(100, ({ offset }) => closing.promise.then(() => world.sleep(offset / 4)), {
         concurrency: 100,
         closeTimeoutMs: 0,
-        onSettled: ({ error, job }) => void (error ?? confirmed.add(job.offset))
+        onSettled: ({ error, job }) => {
+          if (error === undefined) confirmed.add(job.offset)
+        }
       })
       closing.resolve()
       await worker.close()

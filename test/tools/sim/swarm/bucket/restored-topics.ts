@@ -57,7 +57,7 @@ export async function readRestored(
 ): Promise<ReadRecord[]> {
   const consumer = weir.consumer({ topics, from: 'start', until: 'end', isolation: 'read_committed' })
   const records: ReadRecord[] = []
-  for (const endMs = world.nowMs + READ_WITHIN_MS; !consumer.finished && world.nowMs < endMs; ) {
+  for (const endMs = world.nowMs + READ_WITHIN_MS; !consumer.finished && world.nowMs < endMs;) {
     records.push(...((await consumer.poll(500).catch(note)) ?? []).map(readRecord))
   }
   await consumer.close()

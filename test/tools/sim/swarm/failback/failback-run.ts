@@ -148,7 +148,9 @@ export class FailbackRun {
     // Otherwise the first copy is made during the faults.
     if (kind === 'disaster' || kind === 'trial commit' || random.below(2) === 0) await standby.expectCaughtUp()
     if (kind === 'trial commit') await standby.commitOnTrial(random)
-    void old.swarm.repeat(`${name}status`, 2_000, async () => void (await standby.findLag()))
+    void old.swarm.repeat(`${name}status`, 2_000, async () => {
+      await standby.findLag()
+    })
 
     const result = await this.#switch({ applications, name, random, standby }, kind)
     if (standby.hadNoObjections) this.#promotionsWithoutObjections++
@@ -222,7 +224,9 @@ export class FailbackRun {
       once('links', (random) => cutLinks(cluster, this.#clusters[1]!.swarm.cluster, random))
     ])
     for (const { nemesis } of nemeses) nemesis.heal()
-    return async () => void (await Promise.all(nemeses.map(({ checked, nemesis }) => expectRecovery(checked, nemesis))))
+    return async () => {
+      await Promise.all(nemeses.map(({ checked, nemesis }) => expectRecovery(checked, nemesis)))
+    }
   }
 
   /** Shows that the last primary can still deliver every record and run every job that is not finished. */

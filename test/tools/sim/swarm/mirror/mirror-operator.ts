@@ -56,7 +56,9 @@ export class MirrorOperator {
     await Promise.all([
       source.repeat('mirror-pause', 12_000, (step) => this.#pause(step)),
       source.repeat('mirror-repair', 2_000, (step) => this.repair(step)),
-      source.repeat('mirror-status', 4_000, async () => void (await this.findLag())),
+      source.repeat('mirror-status', 4_000, async () => {
+        await this.findLag()
+      }),
       source.repeat('mirror-verify', 10_000, () => this.verify()),
       source.repeat('mirror-promotion', 15_000, (step) => this.#promote({ topics: [pick(step, topics)] })),
       random.below(2) === 0 ? source.repeat('mirror-failover', 12_000, (step) => this.#failOver(step)) : undefined

@@ -52,7 +52,7 @@ class Publisher {
     const { name, random, swarm } = client
     swarm.goals.set(name, () => `${name} has not published since the faults`)
     let token = await this.#renew(NO_TOKEN)
-    for (let isDone = false; !isDone; ) {
+    for (let isDone = false; !isDone;) {
       await swarm.world.sleep(random.below(1_500))
       const isLast = !swarm.isRunning
       const request = this.#drawRequest(client.isOnceIn(4) ? this.#nearLastEpoch(token) : token)
@@ -88,7 +88,7 @@ class Publisher {
   }
 
   async #renew(token: Uint8Array): Promise<Uint8Array> {
-    for (let producerToken = token; ; ) {
+    for (let producerToken = token; ;) {
       const result = await this.#attempt({ topic: this.#topic, records: [], producerToken })
       if (typeof result === 'object') return result.producerToken
       if (result !== FOREIGN_TOKEN) continue

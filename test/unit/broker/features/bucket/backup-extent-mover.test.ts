@@ -84,7 +84,7 @@ describe('moving the extents of a backup', () => {
     await run(moveOutOf('sparse', []))
     let rounds = 0
     for (let keys = await sparsePacks(); keys.length > 0; keys = await sparsePacks()) {
-      for (let fromOffset = 0; fromOffset < Infinity; ) {
+      for (let fromOffset = 0; fromOffset < Infinity;) {
         expect(++rounds).to.be.below(20)
         fromOffset = (await run({ ...moveOutOf('sparse', keys), fromOffset }, false)).resumeOffset
         expect(await offsets()).to.deep.equal(OFFSETS)

@@ -84,7 +84,13 @@ describe('the rules of a tiered log', () => {
     )
     let started = 0
     for (let count = 0; count < 3; count++)
-      void uploads.run(uploadMemory(2 ** 30), () => new Promise(() => void started++))
+      void uploads.run(
+        uploadMemory(2 ** 30),
+        () =>
+          new Promise(() => {
+            started++
+          })
+      )
     await time.advance(1)
     expect(started).to.equal(2)
   })

@@ -40,7 +40,7 @@ function reader(batches: readonly Uint8Array[], start = 0, perRead = 2): PageRea
 
 async function verify(source: PageReader, copy: PageReader, more: Partial<ComparedPartition> = {}): Promise<string> {
   const partition = { source, copy, isCompacted: false, localEpoch: Infinity, ...more }
-  for (let offset = 0, endOffset = -1, records = 0, compacted = 0; ; ) {
+  for (let offset = 0, endOffset = -1, records = 0, compacted = 0; ;) {
     const page = await comparePage(new FakeTime(), partition, { offset, endOffset })
     if (page.difference) return `${page.difference.offset}: ${page.difference.reason}`
     records += page.records

@@ -116,7 +116,7 @@ describe('failed records of a share group', () => {
       const queue = await queues.create({ [DEAD_LETTER_TOPIC]: 'poison', [LIMIT]: '3' })
       await queue.write(['a', 'b', 'crash', 'c'])
       const accepted: unknown[] = []
-      for (let crashes = 0; crashes < 3 || accepted.length < 3; ) {
+      for (let crashes = 0; crashes < 3 || accepted.length < 3;) {
         const member = await queue.member()
         const deliveries = await member.take(1, { maxRecords: 100 })
         if (deliveries.some(({ value }) => value === 'crash')) crashes++

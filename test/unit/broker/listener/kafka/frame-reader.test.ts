@@ -47,7 +47,7 @@ describe('Kafka frames', () => {
       const bytes = framed(...contents)
       const frames = new FrameReader()
       const found: number[][] = []
-      for (let at = 0; at < bytes.length; ) {
+      for (let at = 0; at < bytes.length;) {
         const end = Math.min(at + 1 + random.below(round % 2 === 0 ? 3 : 60), bytes.length)
         frames.push(bytes.slice(at, end))
         at = end

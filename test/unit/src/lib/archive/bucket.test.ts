@@ -125,7 +125,7 @@ describe('a bucket', () => {
     for (const key of keys) store.put({ key, bytes: Buffer.from(key) })
     for (const deletes of [false, true]) {
       const listed: string[] = []
-      for (let token: string | undefined = ''; token !== undefined; ) {
+      for (let token: string | undefined = ''; token !== undefined;) {
         const page = store.list({ prefix: '', isShallow: false, token })
         listed.push(...page.keys)
         if (deletes) store.delete(page.keys)

@@ -70,7 +70,9 @@ describe('stream authentication', () => {
   it('tells the handler when it can reuse the buffers of a message', async () => {
     let calls = 0
     const authenticateHeader = () => Promise.resolve({ user: 'alice', expiresMs: Infinity })
-    await open({ authenticateHeader, watchSession: () => noop }, () => void calls++)
+    await open({ authenticateHeader, watchSession: () => noop }, () => {
+      calls++
+    })
     expect(calls).to.equal(1)
   })
 

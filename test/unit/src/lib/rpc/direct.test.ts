@@ -39,7 +39,7 @@ describe('direct connections', () => {
     const reader = new DirectFrameReader(5_000_000, (kind, payload) => {
       frames.push({ kind, payload })
     })
-    for (let at = 0; at < wire.length; ) {
+    for (let at = 0; at < wire.length;) {
       const piece = Buffer.from(wire.subarray(at, at + 1 + random.below(random.below(4) === 0 ? 400_000 : 10)))
       reader.push(piece)
       at += piece.length
@@ -60,7 +60,7 @@ describe('direct connections', () => {
     })
     const reusable = new Uint8Array(256 * 1024)
     let copiedBytes = 0
-    for (let at = 0; at < wire.length; ) {
+    for (let at = 0; at < wire.length;) {
       const buffer = reader.nextBuffer(reusable)
       const count = wire.copy(buffer, 0, at, at + 1 + random.below(random.below(2) === 0 ? 400_000 : 10))
       if (buffer.buffer === reusable.buffer) copiedBytes += count

@@ -55,7 +55,12 @@ describe('gRPC over HTTP/2', () => {
     const opened = deferred<MessageStream<never, never>>()
     const server = { received: 0, isClosed: false }
     const handler = stream(method as typeof produceStream, (incoming) => {
-      incoming.handle({ message: () => void server.received++, close: () => void (server.isClosed = true) })
+      incoming.handle({
+        message: () => {
+          server.received++
+        },
+        close: () => void (server.isClosed = true)
+      })
       opened.resolve(incoming)
     })
     return { ...(await start(handler, headers)), server, incoming: await opened.promise }

@@ -19,7 +19,12 @@ describe('the keepalive of the gRPC listener', () => {
     const server = { isOpened: false, isClosed: false, received: 0 }
     const handler = stream(produceStream, (incoming) => {
       server.isOpened = true
-      incoming.handle({ message: () => void server.received++, close: () => void (server.isClosed = true) })
+      incoming.handle({
+        message: () => {
+          server.received++
+        },
+        close: () => void (server.isClosed = true)
+      })
       incoming.send({ partitions: [{ topic: 'x'.repeat(responseBytes) }] } as never)
     })
     const client = (await listen([{ ...handler, authenticate: () => Promise.resolve() }], { isSecure })).connect()

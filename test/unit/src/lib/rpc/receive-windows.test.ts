@@ -47,7 +47,12 @@ describe('HTTP/2 receive windows', () => {
     const state = { received: 0, resume: () => resumes.forEach((resume) => resume()) }
     const handler = stream(produceStream, (incoming) => {
       incoming.pause()
-      incoming.handle({ message: () => void state.received++, close: noop })
+      incoming.handle({
+        message: () => {
+          state.received++
+        },
+        close: noop
+      })
       resumes.push(() => incoming.resume())
     })
     return { handler, state }
@@ -162,7 +167,12 @@ describe('HTTP/2 receive windows', () => {
       let received = 0
       let respond = noop
       const handler = stream(produceStream, (incoming) => {
-        incoming.handle({ message: () => void received++, close: noop })
+        incoming.handle({
+          message: () => {
+            received++
+          },
+          close: noop
+        })
         respond = () => void incoming.send({ partitions: [{ topic: 'x'.repeat(48 * MIB) }] } as never)
       })
       const client = (await listen([{ ...handler, authenticate: () => Promise.resolve() }], { isSecure })).connect()

@@ -14,7 +14,12 @@ import { FakeTime } from '../../../../support/fake-time.ts'
 function setUp() {
   const clock = new FakeTime()
   const sent = { login: 0, logout: 0, 'internal error': 0 }
-  const logins = new Logins({ clock, send: ({ kind }) => void sent[kind]++ })
+  const logins = new Logins({
+    clock,
+    send: ({ kind }) => {
+      sent[kind]++
+    }
+  })
   /** Returns true if the broker was asked. */
   const use = (header: string, expiresMs = Infinity) => {
     const before = sent.login

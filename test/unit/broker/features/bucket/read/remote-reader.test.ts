@@ -36,7 +36,7 @@ async function read(log: RemoteLog, offset: number, limits: Partial<SegmentReadR
 }
 
 async function replay(log: RemoteLog, endOffset: number): Promise<void> {
-  for (let offset = 0; offset < endOffset; ) {
+  for (let offset = 0; offset < endOffset;) {
     const { bytes, nextOffset } = await read(log, offset)
     expect(baseOffset(bytes)).to.equal(offset)
     offset = nextOffset
