@@ -1,3 +1,3 @@
 module weir/contract
 
-go 1.24
+go 1.27.0

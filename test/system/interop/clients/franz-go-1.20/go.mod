@@ -1,6 +1,6 @@
 module weir/franz-go-1.20
 
-go 1.24.0
+go 1.27.0
 
 require github.com/twmb/franz-go v1.20.7
 

@@ -1,6 +1,6 @@
 module weir/kafka-go
 
-go 1.24
+go 1.27.0
 
 require (
 	github.com/segmentio/kafka-go v0.4.51
@@ -8,9 +8,9 @@ require (
 )
 
 require (
-	github.com/klauspost/compress v1.15.9 // indirect
+	github.com/klauspost/compress v1.21.1 // indirect
 	// Newer than the version that kafka-go requires, which cannot decompress aiokafka's lz4 batches.
-	github.com/pierrec/lz4/v4 v4.1.34 // indirect
+	github.com/pierrec/lz4/v4 v4.2.1 // indirect
 )
 
 replace weir/contract => ../contract
