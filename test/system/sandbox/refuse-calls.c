@@ -36,7 +36,7 @@ static const struct { const char *name; int call, argument; unsigned mask, value
   { "socket-options", SYS_setsockopt, 2, ~0u, SO_RCVBUF },
   { "interfaces", SYS_socket, 0, ~0u, AF_NETLINK },
 };
-#define RULE_COUNT (sizeof RULES / sizeof *RULES)
+constexpr size_t RULE_COUNT = sizeof RULES / sizeof *RULES;
 #define LOAD(offset) (struct sock_filter) BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offset)
 #define SKIP_UNLESS(value, count) (struct sock_filter) BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, value, 0, count)
 #define RETURN(action) (struct sock_filter) BPF_STMT(BPF_RET | BPF_K, action)
@@ -46,7 +46,7 @@ int main(int argc, char **argv) {
   static struct sock_filter code[6 * RULE_COUNT + 1];
   unsigned short length = 0;
   for (size_t at = 0; at < RULE_COUNT; at++) {
-    if (strstr(argv[2], RULES[at].name) == NULL) continue;
+    if (strstr(argv[2], RULES[at].name) == nullptr) continue;
     code[length++] = LOAD(offsetof(struct seccomp_data, nr));
     code[length++] = SKIP_UNLESS(RULES[at].call, 4);
     code[length++] = LOAD(offsetof(struct seccomp_data, args) + 8 * RULES[at].argument);

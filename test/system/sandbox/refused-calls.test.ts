@@ -41,7 +41,7 @@ describe('a cluster in a sandbox', () => {
   function refuse(test: Mocha.Context, errno: keyof typeof constants.errno, calls: readonly string[]) {
     if (process.platform !== 'linux' || spawnSync('cc', ['--version']).status !== 0) test.skip()
     const program = join(newDir(), 'refuse-calls')
-    execFileSync('cc', ['-o', program, repoPath('test/system/sandbox/refuse-calls.c')])
+    execFileSync('cc', ['-std=c23', '-o', program, repoPath('test/system/sandbox/refuse-calls.c')])
     return runWorkload(program, String(constants.errno[errno]), calls.join())
   }
 

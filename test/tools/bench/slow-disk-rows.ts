@@ -37,7 +37,7 @@ export async function slowDiskRow(): Promise<readonly Measurement[]> {
   try {
     const library = join(dir.path, 'slow-reads.so')
     const source = repoPath('test/tools/bench/slow-reads.c')
-    execFileSync('cc', ['-shared', '-fPIC', `-DREAD_MS=${READ_MS}`, '-o', library, source])
+    execFileSync('cc', ['-std=c23', '-shared', '-fPIC', `-DREAD_MS=${READ_MS}`, '-o', library, source])
     // With io_uring, reads would bypass the library.
     process.env = { ...env, LD_PRELOAD: library, UV_USE_IO_URING: '0' }
     const results: Measurement[] = []

@@ -2,7 +2,6 @@
 // write to a part of an uncached page is delayed too, because the kernel first reads that page.
 
 #define _GNU_SOURCE
-#include <stdbool.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
@@ -14,7 +13,7 @@ static bool is_cached(int fd, off64_t from, off64_t to) {
   if (fstat(fd, &status) != 0) return true;
   if (to > status.st_size) to = status.st_size;
   if (from >= to) return true;
-  char *mapping = mmap(NULL, to, PROT_NONE, MAP_SHARED, fd, 0);
+  char *mapping = mmap(nullptr, to, PROT_NONE, MAP_SHARED, fd, 0);
   if (mapping == MAP_FAILED) return true;
   unsigned char state = 1;
   for (off64_t at = from - from % getpagesize(); at < to && (state & 1); at += getpagesize()) {

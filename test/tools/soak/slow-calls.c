@@ -14,15 +14,15 @@
 #include <time.h>
 #include <unistd.h>
 
-#define ORIGINAL(name) ((__typeof__(&name))dlsym(RTLD_NEXT, #name))
+#define ORIGINAL(name) ((typeof(&name))dlsym(RTLD_NEXT, #name))
 
 static int calls;
 
-__attribute__((constructor)) static void open_calls(void) {
+[[gnu::constructor]] static void open_calls() {
   calls = open(getenv("SOAK_CALLS"), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
 }
 
-static double now_ms(void) {
+static double now_ms() {
   struct timespec now;
   clock_gettime(CLOCK_MONOTONIC, &now);
   return now.tv_sec * 1e3 + now.tv_nsec / 1e6;
@@ -46,7 +46,7 @@ static void delay_sync(int fd, void *caller) {
 
 static void delay_if_write_through(int fd) {
   int flags = fcntl(fd, F_GETFL);
-  if (flags != -1 && (flags & O_DSYNC)) delay_sync(fd, NULL);
+  if (flags != -1 && (flags & O_DSYNC)) delay_sync(fd, nullptr);
 }
 
 int fsync(int fd) {

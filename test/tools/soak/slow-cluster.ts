@@ -49,7 +49,7 @@ export class SlowCluster {
   async start(dnsMs: number): Promise<void> {
     const source = repoPath('test/tools/soak/slow-calls.c')
     const delays = [`-DSYNC_MS=${SYNC_MS}`, `-DDNS_MS=${dnsMs}`]
-    execFileSync('cc', ['-shared', '-fPIC', ...delays, '-o', this.#library, source, '-ldl'])
+    execFileSync('cc', ['-std=c23', '-shared', '-fPIC', ...delays, '-o', this.#library, source, '-ldl'])
     const { brokers, controllers } = await freePorts({ controllers: 3, brokers: 3 })
     this.nodes.push(
       ...controllers.map((ports, index) => this.#createNode('controller', index + 1, ports)),
