@@ -21,7 +21,7 @@ import { run, tailOf, versionOf, type ProgramResult } from './external-program.t
 
 const INSTALL_MS = 400_000
 const LOCK_POLL_MS = 200
-const PYTHON_MIN = 9
+const PYTHON_MIN = '3.15'
 
 export type Installed = { readonly directory: string } | { readonly missing: string }
 
@@ -75,19 +75,26 @@ function install(command: string, ...args: readonly string[]): Promise<ProgramRe
   return run(command, args, { timeoutMs: INSTALL_MS })
 }
 
-/** Creates a Python virtual environment from a requirements file. Its interpreter is `bin/python`. */
+/**
+ * Creates a Python virtual environment from a requirements file. Its interpreter is `bin/python`. A `.python-version`
+ * file beside the requirements selects an older Python, for packages that have no build for the current one.
+ */
 export async function installPython(requirements: string): Promise<Installed> {
-  const version = versionOf('python3', '--version')
-  const minor = Number(/Python 3\.(\d+)/.exec(version ?? '')?.[1] ?? 0)
-  if (version === undefined || minor < PYTHON_MIN) return { missing: `Python 3.${PYTHON_MIN} or newer is required` }
-  if (versionOf('python3', '-m', 'pip', '--version') === undefined)
-    return { missing: 'pip is not installed for python3' }
+  const versionFile = repoPath(dirname(requirements), '.python-version')
+  const pinned = existsSync(versionFile) ? readFileSync(versionFile, 'utf8').trim() : undefined
+  const python = `python${pinned ?? 3}`
+  const version = versionOf(python, '--version')
+  if (version === undefined) return { missing: `${python} not found on the PATH` }
+  if (pinned === undefined && version.localeCompare(`Python ${PYTHON_MIN}`, 'en', { numeric: true }) < 0)
+    return { missing: `Python ${PYTHON_MIN} or newer is required` }
+  if (versionOf(python, '-m', 'pip', '--version') === undefined)
+    return { missing: `pip is not installed for ${python}` }
   return installOnce({
     kind: 'python',
     inputs: [requirements],
     salt: version,
     fill: async (directory) => {
-      const made = await install('python3', '-m', 'venv', directory)
+      const made = await install(python, '-m', 'venv', directory)
       return made.code !== 0
         ? made
         : install(

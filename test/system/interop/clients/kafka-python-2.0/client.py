@@ -6,6 +6,7 @@ It reuses ../kafka-python/client.py, and replaces the admin calls with those of 
 import sys
 from pathlib import Path
 
+import vendored_six  # noqa: F401
 from kafka.admin import ConfigResource, ConfigResourceType, NewPartitions, NewTopic
 from kafka.errors import for_code
 

@@ -5,6 +5,7 @@ Usage: login.py BOOTSTRAP CA MECHANISM USER PASSWORD TOPIC. The topic must be em
 
 import sys
 
+import vendored_six  # noqa: F401
 from kafka import KafkaConsumer, KafkaProducer
 
 bootstrap, ca, mechanism, user, password, topic = sys.argv[1:]
