@@ -65,7 +65,7 @@ function found(
 /** Returns a Java client. The same source files are compiled against each client version. */
 export function java(name: string, ...lacks: readonly Capability[]): Client {
   const pom = `${folder(name)}/pom.xml`
-  const sources = ['Client', 'Copier'].map((file) => `${folder('java')}/${file}.java`)
+  const sources = ['Client', 'Copier', 'SubjectCredentials'].map((file) => `${folder('java')}/${file}.java`)
   return {
     name,
     protocol: 'kafka',

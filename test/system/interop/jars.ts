@@ -9,7 +9,7 @@ import { run, versionOf } from './external-program.ts'
 /** The POM that lists the dependencies of Kafka Streams and Kafka Connect. */
 export const APPS_POM = 'test/system/interop/clients/java-apps/pom.xml'
 
-const JAVA_MIN = 17
+const JAVA_MIN = 25
 const COMPILE_MS = 120_000
 const INSTALL_MS = 300_000
 

@@ -46,7 +46,7 @@ describe('the versions in the manual', () => {
   })
 
   it('require the Java of the examples', () => {
-    expectOnly(/Java (\d\d)\b/g, [String(numberAfter('examples/java/pom.xml', '<maven.compiler.source>'))])
+    expectOnly(/Java (\d\d)\b/g, [String(numberAfter('examples/java/pom.xml', '<maven.compiler.release>'))])
   })
 
   it('compare Weir with the Kafka of the tests', () => {

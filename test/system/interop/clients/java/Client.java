@@ -1,5 +1,3 @@
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.BufferedReader;
 import java.io.FileInputStream;
 import java.io.InputStreamReader;
@@ -36,6 +34,8 @@ import org.apache.kafka.common.header.internals.RecordHeader;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.json.JsonMapper;
 
 /** Implements the commands of ../README.md with kafka-clients 2.8 to 4.x. Usage: Client BOOTSTRAP. */
 public class Client {
@@ -59,10 +59,11 @@ public class Client {
                 secured.load(file);
             }
             secured.forEach((name, value) -> common.put((String) name, value));
+            if (SubjectCredentials.isNeeded()) common.put("sasl.client.callback.handler.class", SubjectCredentials.class);
         }
         common.put("bootstrap.servers", args[0]);
         admin = Admin.create(common);
-        var json = new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
+        var json = JsonMapper.builder().disable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES).build();
         var in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
         for (String line = in.readLine(); line != null; line = in.readLine()) {
             var answer = new HashMap<String, Object>();

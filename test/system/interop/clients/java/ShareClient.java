@@ -1,5 +1,3 @@
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.time.Duration;
@@ -14,6 +12,8 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Drives Kafka's share consumer. Each input line is a JSON command, and the response is one line with `ok` or `error`.
@@ -28,7 +28,7 @@ public class ShareClient {
         for (int at = 3; at < args.length; at++) properties.put(args[at].split("=")[0], args[at].split("=")[1]);
         consumer = new KafkaShareConsumer<>(properties, new StringDeserializer(), new StringDeserializer());
         consumer.subscribe(List.of(args[2]));
-        var json = new ObjectMapper();
+        var json = new JsonMapper();
         var in = new BufferedReader(new InputStreamReader(System.in, "UTF-8"));
         for (var line = in.readLine(); line != null; line = in.readLine()) {
             Map<String, Object> response;
@@ -43,7 +43,7 @@ public class ShareClient {
     }
 
     static Object run(JsonNode command, String bootstrap, String topic) throws Exception {
-        switch (command.get("op").asText()) {
+        switch (command.get("op").asString()) {
             case "poll":
                 polled.clear();
                 consumer.poll(Duration.ofMillis(command.get("waitMs").asLong())).forEach(polled::add);
@@ -54,7 +54,7 @@ public class ShareClient {
                 // In the explicit mode, `types` has one entry for each record of the last poll.
                 var types = command.get("types");
                 for (int at = 0; at < types.size(); at++) {
-                    consumer.acknowledge(polled.get(at), AcknowledgeType.valueOf(types.get(at).asText()));
+                    consumer.acknowledge(polled.get(at), AcknowledgeType.valueOf(types.get(at).asString()));
                 }
                 return consumer.commitSync().values().stream()
                     .flatMap(error -> error.stream().map(one -> one.getClass().getSimpleName()))
@@ -63,9 +63,9 @@ public class ShareClient {
                 var settings = Map.<String, Object>of("bootstrap.servers", bootstrap, "compression.type", "gzip");
                 try (var producer = new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
                     for (var job : command.get("jobs")) {
-                        var sent = new ProducerRecord<>(topic, job.get("key").asText(), job.get("value").asText());
+                        var sent = new ProducerRecord<>(topic, job.get("key").asString(), job.get("value").asString());
                         var due = job.get("deliverAt");
-                        if (due != null) sent.headers().add("weir.deliver.at", due.asText().getBytes("UTF-8"));
+                        if (due != null) sent.headers().add("weir.deliver.at", due.asString().getBytes("UTF-8"));
                         producer.send(sent);
                     }
                 }

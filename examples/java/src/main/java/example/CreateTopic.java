@@ -7,7 +7,7 @@ import java.util.concurrent.TimeUnit;
 
 /** Creates a topic unless it exists. Arguments: ADDRESS TOPIC */
 public final class CreateTopic {
-  public static void main(String[] args) throws Exception {
+  static void main(String[] args) throws Exception {
     var channel = Connection.open(args[0]);
     var admin = AdminGrpc.newBlockingV2Stub(channel).withDeadlineAfter(30, TimeUnit.SECONDS);
     var topic = NewTopic.newBuilder().setName(args[1]).setPartitions(6);

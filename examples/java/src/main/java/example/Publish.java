@@ -9,7 +9,7 @@ import java.util.Arrays;
 
 /** Stores each value once, in order. Arguments: ADDRESS TOPIC KEY VALUE... */
 public final class Publish {
-  public static void main(String[] args) throws Exception {
+  static void main(String[] args) throws Exception {
     var channel = Connection.open(args[0]);
     // The service config sets the deadline, and repeats a request after a temporary failure.
     var stub = RecordsGrpc.newBlockingV2Stub(channel);

@@ -20,7 +20,7 @@ public final class Subscribe {
     System.out.println(partition + " " + record.getOffset() + " " + record.getValue().toStringUtf8());
   }
 
-  public static void main(String[] args) throws Exception {
+  static void main(String[] args) throws Exception {
     var open = SubscribeOpen.newBuilder().setGroup(args[1]).addTopics(args[2]).setClientId(Stream.CLIENT_ID)
         .setPaced(true).setAssignments(true).setHeartbeats(true);
     try {

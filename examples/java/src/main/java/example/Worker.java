@@ -24,7 +24,7 @@ public final class Worker {
     System.out.println(job.getPartition() + " " + job.getOffset() + " " + job.getAttempt() + " " + value);
   }
 
-  public static void main(String[] args) throws Exception {
+  static void main(String[] args) throws Exception {
     var worker = new Worker();
     worker.open.setGroup(args[1]).addTopics(args[2]).setClientId(Stream.CLIENT_ID)
         .setMemberId(UUID.randomUUID().toString()).setHeartbeats(true);
@@ -62,7 +62,7 @@ public final class Worker {
   private final Map<Long, Task> tasks = new HashMap<>();
   private Stream<WorkRequest, WorkResponse> stream;
 
-  /** Reads responses on this thread, and runs each job on a thread of its own. */
+  /** Reads responses on this thread, and runs each job on a virtual thread of its own. */
   private void runStream(String address) throws Exception {
     synchronized (this) {
       stream = new Stream<>(address, (channel, responses) -> QueuesGrpc.newStub(channel).work(responses),
@@ -111,9 +111,7 @@ public final class Worker {
     response.getConfirmedList().forEach(tasks::remove);
     for (var job : response.getJobsList()) {
       var task = tasks.get(job.getId());
-      var thread = new Thread(() -> process(task));
-      thread.setDaemon(true);
-      thread.start();
+      Thread.startVirtualThread(() -> process(task));
     }
     if (Stream.stopping && tasks.isEmpty()) stream.close(settleRequest().build());
   }
