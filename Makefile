@@ -282,7 +282,7 @@ soak: build
 interop: build
 	@$(MOCHA) --exit 'dist/test/system/interop/**/*.test.js'
 
-# Migrates from Kafka 4.4 and 3.4 with `weir mirror`. Requires Java 17 or newer, Maven and Python. SHORT=1 omits the tests
+# Migrates from Kafka 4.4 and 3.4 with `weir mirror`. Requires Java 25 or newer, Maven and Python. SHORT=1 omits the tests
 # with `@slow` in their title.
 interop-mirrors: build
 	@$(MOCHA) --exit $(if $(SHORT),--grep @slow --invert) 'dist/test/system/interop/mirrors/*.test.js'
@@ -312,17 +312,17 @@ bad-network: build
 	@node --enable-source-maps dist/test/system/interop/bad-network/main.js
 
 # Checks src/lib/kafka/messages against Kafka's own classes. Run it after changing a message. It saves the bytes
-# that they write as fixtures for `make test`. Requires Java 17 or newer and Maven.
+# that they write as fixtures for `make test`. Requires Java 25 or newer and Maven.
 kafka-messages: build
 	@UPDATE=1 $(MOCHA) dist/test/system/interop/kafka-messages.test.js
 
 # Runs the request sequences of test/unit/broker/group against Kafka and saves the responses for `make test`.
-# Requires Java 17 or newer and Maven.
+# Requires Java 25 or newer and Maven.
 kafka-responses: build
 	@UPDATE=1 $(MOCHA) dist/test/system/interop/kafka-responses.test.js
 
 # Compares Kafka's and Weir's responses to random requests, for RUNS seeds (default 200) from SEED on.
-# Requires Java 17 or newer and Maven.
+# Requires Java 25 or newer and Maven.
 differential: build
 	@node --enable-source-maps dist/test/tools/differential/main.js
 

@@ -42,6 +42,8 @@ export const CLIENT_FACTS: Facts = {
   '\\| kafka-python \\d': numberAfter(`${CLIENTS}/kafka-python/requirements.txt`, 'kafka-python=='),
   'franz-go \\d': numberAfter(`${CLIENTS}/franz-go/go.mod`, 'twmb/franz-go v'),
   'needs Go': numberAfter('examples/go/go.mod', '\ngo '),
+  'need Python': numberAfter('test/system/interop/installed.ts', "PYTHON_MIN = '"),
+  'and Maven \\d': numberAfter('examples/java/pom.xml', '<requireMavenVersion><version>'),
   'needs Kubernetes': numberAfter('deploy/helm/weir/Chart.yaml', "kubeVersion: '>="),
   'manager of Kubernetes': numberAfter('.ci/test-kubernetes', 'kubernetes-server='),
   'Jest \\d': numberAfter('test/system/platforms/jest.test.ts', "'jest@"),
