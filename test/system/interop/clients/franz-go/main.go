@@ -45,8 +45,7 @@ func main() {
 	admin := kadm.NewClient(client())
 	defer admin.Close()
 	contract.Serve(func(c contract.Command) (any, error) { return run(admin, c) }, func(err error) int {
-		var known *kerr.Error
-		if errors.As(err, &known) {
+		if known, ok := errors.AsType[*kerr.Error](err); ok {
 			return int(known.Code)
 		}
 		return -1

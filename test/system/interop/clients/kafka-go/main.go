@@ -33,12 +33,10 @@ func login() sasl.Mechanism {
 func main() {
 	client := &kafka.Client{Addr: kafka.TCP(bootstrap...), Transport: transport, Timeout: 30 * time.Second}
 	contract.Serve(func(c contract.Command) (any, error) { return run(client, c) }, func(err error) int {
-		var several kafka.WriteErrors
-		if errors.As(err, &several) {
+		if several, ok := errors.AsType[kafka.WriteErrors](err); ok {
 			err = several[0]
 		}
-		var known kafka.Error
-		if errors.As(err, &known) {
+		if known, ok := errors.AsType[kafka.Error](err); ok {
 			return int(known)
 		}
 		return -1

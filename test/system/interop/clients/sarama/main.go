@@ -45,12 +45,10 @@ func main() {
 }
 
 func codeOf(err error) int {
-	var known sarama.KError
-	var several sarama.ProducerErrors
-	if errors.As(err, &several) {
+	if several, ok := errors.AsType[sarama.ProducerErrors](err); ok {
 		err = several[0].Err
 	}
-	if errors.As(err, &known) {
+	if known, ok := errors.AsType[sarama.KError](err); ok {
 		return int(known)
 	}
 	return -1
