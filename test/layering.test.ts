@@ -168,7 +168,7 @@ const ALLOWED: readonly (readonly [string, string])[] = [
 ]
 
 function cruise(cwd: string): Cruise {
-  const binary = repoPath('node_modules/dependency-cruiser/bin/dependency-cruise.mjs')
+  const binary = repoPath('node_modules/.bin/depcruise')
   const run = spawnSync(
     process.execPath,
     [binary, '--config', configFile, '--output-type', 'json', 'src', 'controller', 'broker', 'test'],

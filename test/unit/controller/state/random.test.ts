@@ -83,7 +83,7 @@ function randomCommand(cluster: StateCluster, random: () => number, step: number
             {
               topic: name,
               partition: below(4),
-              replicas: [0, 1, 2, 3, 4].sort(() => random() - 0.5).slice(0, below(4))
+              replicas: randomOrder(random).slice(0, below(4))
             }
           ]
         }) as const
@@ -97,6 +97,12 @@ function randomCommand(cluster: StateCluster, random: () => number, step: number
     ...Array.from({ length: 6 }, () => () => randomProposal(cluster.image, random))
   ]
   return choices[below(choices.length)]!()
+}
+
+/** Shuffles the brokers. A random comparator would make the result depend on the engine's sorting algorithm. */
+function randomOrder(random: () => number): number[] {
+  const ranks = Array.from({ length: BROKERS }, random)
+  return [...ranks.keys()].sort((a, b) => ranks[a]! - ranks[b]!)
 }
 
 function plannedMoves(cluster: StateCluster, goal: Goal) {

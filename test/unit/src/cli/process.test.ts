@@ -383,7 +383,9 @@ describe('a local cluster @slow', () => {
 
   it('started by a drill is cleaned up when the terminal closes', async () => {
     const temporary = dir()
-    const child = start(['drill', 'kill-leader', '--trials', '1000'], { TMPDIR: temporary })
+    // Node.js keeps its compile cache in the temporary directory on purpose.
+    const env = { TMPDIR: temporary, NODE_DISABLE_COMPILE_CACHE: '1' }
+    const child = start(['drill', 'kill-leader', '--trials', '1000'], env)
     let output = ''
     child.stderr!.setEncoding('utf8').on('data', (text: string) => {
       output += text
