@@ -52,6 +52,7 @@ const ALL_LANGUAGES: Readonly<Record<string, Language>> = {
     ],
     commandOf: (dir, program) => [
       'java',
+      '--enable-native-access=ALL-UNNAMED',
       '-cp',
       `${dir}/target/classes:${dir}/target/dependency/*`,
       `example.${{ publish: 'Publish', subscribe: 'Subscribe', work: 'Worker' }[program]}`
