@@ -52,6 +52,9 @@ const RECORD = new RegExp(
     '(?: sequence: -?\\d+)?(?: headerKeys: (\\[[^\\]]*\\]))?(.*)$'
 )
 
+/** A snapshot entry that records when the producers after it were last seen. */
+export const LAST_SEEN_ENTRY = /^producerId: -1 producerEpoch: -1 coordinatorEpoch: -101 /
+
 export function parseDump(out: string): ReadonlyMap<string, DumpedFile> {
   const files = new Map<string, DumpedFile>()
   let file: DumpedFile = { batches: [], lines: [] }

@@ -11,7 +11,7 @@ import { startCluster, type Cluster } from '../../../src/testing/cluster.ts'
 import { allInSync } from '../../support/replicas.ts'
 import { scratch } from '../../support/scratch.ts'
 import { isSelected } from './clients.ts'
-import { dumpLogSegments, parseDump, reportedProblems, type DumpedFile } from './dump-log-segments.ts'
+import { dumpLogSegments, LAST_SEEN_ENTRY, parseDump, reportedProblems, type DumpedFile } from './dump-log-segments.ts'
 import { skip, type ProgramResult } from './external-program.ts'
 import { findKafka, KafkaTools } from './kafka-tools.ts'
 
@@ -180,7 +180,9 @@ describe("interop: Kafka's DumpLogSegments", function () {
       const path = filesIn(replicaDir(broker, 'codecs'), '.snapshot').at(-1)!
       const end = sent.codecs.length
       expect(basename(path)).to.equal(`${String(end).padStart(20, '0')}.snapshot`)
-      const lines = dumped.get(path)!.lines
+      const entries = dumped.get(path)!.lines
+      expect(entries[0]).to.match(LAST_SEEN_ENTRY)
+      const lines = entries.filter((line) => !LAST_SEEN_ENTRY.test(line))
       expect(new Set(lines.map((line) => /^producerId: (\d+) /.exec(line)?.[1])).size).to.equal(CODECS.length)
       expect(lines.filter((line) => !/^producerId: \d+ producerEpoch: 0 /.test(line))).to.deep.equal([])
       // Kafka keeps only the last entry for each producer id, so the snapshot lists each producer's recent batches from

@@ -10,7 +10,7 @@ import type { Weir } from '../../../src/client/index.ts'
 import { startCluster } from '../../../src/testing/cluster.ts'
 import { scratch } from '../../support/scratch.ts'
 import { isSelected } from './clients.ts'
-import { dumpLogSegments, parseDump, reportedProblems, type DumpedFile } from './dump-log-segments.ts'
+import { dumpLogSegments, LAST_SEEN_ENTRY, parseDump, reportedProblems, type DumpedFile } from './dump-log-segments.ts'
 import { skip } from './external-program.ts'
 import { findKafka, KafkaTools } from './kafka-tools.ts'
 
@@ -106,8 +106,9 @@ describe("interop: Kafka's DumpLogSegments on transactions", function () {
 
   it('finds the open transaction in .snapshot', async () => {
     const { lines } = await dump(TOPIC, '.snapshot')
-    expect(lines).to.have.length(1)
-    expect(lines[0]).to.include(
+    expect(lines).to.have.length(2)
+    expect(lines[0]).to.match(LAST_SEEN_ENTRY)
+    expect(lines[1]).to.include(
       `producerId: ${producerId} producerEpoch: 2 ${coordinator} currentTxnFirstOffset: OptionalLong[5] `
     )
   })
