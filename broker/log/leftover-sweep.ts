@@ -75,6 +75,15 @@ export async function sweepOpenLog(deps: SweepDependencies, names: readonly stri
   ])
 }
 
+/**
+ * Removes the indexes of a log without batches that is about to be loaded from its summary. Such a log may not have
+ * created its own yet, and its first append can come before `sweepOpenLog`.
+ */
+export async function sweepEmptyLog({ dir, disk }: SweepDependencies): Promise<void> {
+  for (const suffix of [INDEX_SUFFIX, TIME_INDEX_SUFFIX] as const)
+    await disk.remove(`${dir}/${offsetFileName(0, suffix)}`)
+}
+
 async function remove(
   { dir, disk, partition, quarantine, topic }: SweepDependencies,
   names: readonly string[],

@@ -6,6 +6,7 @@ import type { IdleSummary } from '../../src/lib/storage/idle-summaries.ts'
 import { EMPTY_RECORD, localStartOf, type ReplicaRecord } from '../../src/lib/storage/replica-state.ts'
 import type { DataDirectory } from './directory/data-directory.ts'
 import { findChangeSince } from './idle-summary-check.ts'
+import { sweepEmptyLog } from './leftover-sweep.ts'
 import type { LogCheckpointer } from './log-checkpointer.ts'
 import type { LogConfig } from './log-config.ts'
 import { incomplete, NEW_LOG, uncertain, worseOf } from './log-integrity.ts'
@@ -55,6 +56,7 @@ export class LogLoader {
     const summary = summaries.get(name)
     summaries.delete(name)
     if (summary?.topicId === topicId) {
+      if (summary.segments.at(-1)?.nextOffset === 0) await sweepEmptyLog(deps)
       const known = loadLogFromSummary(deps, config, stored ?? EMPTY_RECORD, summary, true)
       if (known !== undefined) return known
     }

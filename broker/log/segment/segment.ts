@@ -95,8 +95,9 @@ async function openFiles(options: SegmentOptions) {
     for (const [kind, path] of filePaths(options, options.suffix ?? '').entries()) {
       const file = await options.files.openAsync(path).catch((error: unknown) => {
         if (!isIndex(kind) || !(error instanceof DiskError) || error.code !== 'ENOENT') throw error
-        if (files[0]!.size() === 0) return options.files.deferred(path)
-        missing = `index file ${path} is missing`
+        const isEmpty = files[0]!.size() === 0
+        if (isEmpty && options.baseOffset === 0) return options.files.deferred(path)
+        if (!isEmpty) missing = `index file ${path} is missing`
         return options.files.create(path)
       })
       files.push(file)

@@ -310,16 +310,16 @@ describe('a data directory that is copied in two passes', () => {
 })
 
 describe('the segments of an earlier replica that have not been swept yet', () => {
-  /** The leftovers start at every fourth offset. The log has 12 batches, and rolls at every fifth. */
-  async function expectSameAfter(act: (broker: Broker) => Promise<void>, how: Stop): Promise<void> {
+  /** The leftovers start at every fourth offset. The log has `batches` batches, and rolls at every fifth. */
+  async function expectSameAfter(act: (broker: Broker) => Promise<void>, how: Stop, batches = 12): Promise<void> {
     const broker = await new Broker().start()
     await broker.write(40)
     await broker.checkpoint()
     const first = broker.files
     await broker.wait(broker.manager.delete(orders()))
     await broker.open()
-    await broker.write(12, 1)
-    broker.log.setHighWatermark(12)
+    await broker.write(batches, 1)
+    broker.log.setHighWatermark(batches)
     const second = await broker.stop('clean stop')
     const outcomes = []
     for (const files of [second, new Map([...first, ...second])]) {
@@ -338,6 +338,9 @@ describe('the segments of an earlier replica that have not been swept yet', () =
 
     it(`do not fail an append that rolls to one of their names, before a ${how}`, () =>
       expectSameAfter((broker) => broker.write(14, 1), how))
+
+    it(`do not fail the first append to an empty log, before a ${how}`, () =>
+      expectSameAfter((broker) => broker.write(14, 1), how, 0))
   }
 
   it('do not fail a retention that deletes the active segment', () =>
