@@ -52,9 +52,9 @@ export function nativeZstdDecoder(): ZstdDecompress | undefined {
   return nativeZstd().decompress
 }
 
-/** Makes this thread compress and validate zstd in WebAssembly, whose results are the same on every host. */
-export function disableNativeZstd(): void {
-  native = {}
+/** If false, this thread compresses and validates zstd in WebAssembly, whose results are the same on every host. */
+export function allowNativeZstd(isAllowed: boolean): void {
+  native = isAllowed ? undefined : {}
 }
 
 /** The subset of the WebAssembly global used here. The Node.js type definitions do not declare it. */

@@ -5,7 +5,7 @@
 // event runs, the host's clock, random number, timer and file APIs are blocked (see `host-api-guard.ts`).
 
 import type { Random } from '../../../src/lib/ports.ts'
-import { disableNativeZstd } from '../../../src/lib/records/codec-libraries.ts'
+import { allowNativeZstd } from '../../../src/lib/records/codec-libraries.ts'
 import { EventHeap, type SimEvent } from './event-heap.ts'
 import { HostApiGuard } from './host-api-guard.ts'
 import type { ProcessLifetime } from './process-lifetime.ts'
@@ -65,7 +65,7 @@ export class World {
 
   constructor(seed: number, options: { readonly keepTrace?: number } = {}) {
     // A seed must replay on every host, whichever version of zstd it has.
-    disableNativeZstd()
+    allowNativeZstd(false)
     this.seed = seed
     this.random = TimeBasedRandom.of(seed, this)
     this.trace = new Trace(options.keepTrace ?? 400)

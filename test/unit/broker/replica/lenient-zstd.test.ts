@@ -13,7 +13,7 @@ import type { TopicConfig } from '../../../../src/lib/config/keys.ts'
 import { loadNativePackage } from '../../../../src/lib/os/native-package.ts'
 import { BATCH_HEADER_BYTES } from '../../../../src/lib/records/batch.ts'
 import { buildBatch } from '../../../../src/lib/records/builder.ts'
-import { nativeZstdDecoder } from '../../../../src/lib/records/codec-libraries.ts'
+import { allowNativeZstd, nativeZstdDecoder } from '../../../../src/lib/records/codec-libraries.ts'
 import { codecByName } from '../../../../src/lib/records/compression.ts'
 import { loadNativeZstd } from '../../../../src/lib/records/native-zstd.ts'
 import { LENIENT_BYTES_MAX } from '../../../../src/lib/records/unreadable-batch.ts'
@@ -48,6 +48,8 @@ describe('native zstd', () => {
 
 describe('native validation of zstd', () => {
   before(function () {
+    // A simulation may have run in this process before.
+    allowNativeZstd(true)
     if (nativeZstdDecoder() === undefined) this.skip()
   })
 
