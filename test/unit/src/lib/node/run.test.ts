@@ -43,7 +43,8 @@ describe('a node process', () => {
     const [http] = (await once(child.stdout!.setEncoding('utf8'), 'data')) as [string]
     const metrics = await (await fetch(`http://${http.trim()}/metrics`)).text()
     const lost = Number(/^weir_log_lines_lost_total (\d+)$/m.exec(metrics)![1])
-    expect(lost).to.be.within(1000, 2048)
+    // The writer keeps 1 MiB of lines, each with up to 176 bytes of other fields. The pipe takes a varying number more.
+    expect(lost).to.be.within(1000, 3072 - Math.floor(2 ** 20 / 1200))
     let text = ''
     await new Promise<void>((resolve) => {
       child.stderr!.setEncoding('utf8').on('data', (chunk: string) => {
