@@ -39,12 +39,12 @@ describe('a node process', () => {
   const dir = scratch('node')
 
   it('keeps serving while its log is not read, and counts and later reports the dropped lines', async () => {
-    const child = start(dir(), `for (let n = 0; n < 3072; n++) logger.info('x'.repeat(1024), { n })`)
+    // With its other fields, a line has just under 1 KiB, so the writer's 1 MiB holds at least 1,024 lines.
+    const child = start(dir(), `for (let n = 0; n < 3072; n++) logger.info('x'.repeat(900), { n })`)
     const [http] = (await once(child.stdout!.setEncoding('utf8'), 'data')) as [string]
     const metrics = await (await fetch(`http://${http.trim()}/metrics`)).text()
     const lost = Number(/^weir_log_lines_lost_total (\d+)$/m.exec(metrics)![1])
-    // The writer keeps 1 MiB of lines, each with up to 176 bytes of other fields. The pipe takes a varying number more.
-    expect(lost).to.be.within(1000, 3072 - Math.floor(2 ** 20 / 1200))
+    expect(lost).to.be.within(1000, 2048)
     let text = ''
     await new Promise<void>((resolve) => {
       child.stderr!.setEncoding('utf8').on('data', (chunk: string) => {
