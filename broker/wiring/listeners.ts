@@ -262,7 +262,7 @@ function createClientHandlers(
       brokerCalls,
       image
     }),
-    ...adminService(adminCalls),
+    ...adminService(adminCalls, random),
     ...nodeService({
       access,
       brokerId,

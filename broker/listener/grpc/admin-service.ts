@@ -1,13 +1,22 @@
 // The broker's gRPC Admin service, which forwards every call to the active controller.
 
-import { unary, type Caller, type Handler, type Method } from '../../../src/lib/ports.ts'
+import { unary, type Caller, type Handler, type Method, type Random } from '../../../src/lib/ports.ts'
 import { methods } from '../../../src/lib/rpc/protos.ts'
 import type { AdminCalls } from '../../cluster/admin-calls.ts'
 
-type Forward = (request: unknown, caller: Caller) => Promise<unknown>
+/** Only requests that change something have the field. */
+interface AdminRequest {
+  readonly requestId?: string
+}
 
-export function adminService(calls: AdminCalls): readonly Handler[] {
+type Forward = (request: AdminRequest, caller: Caller) => Promise<unknown>
+
+/** A change without a request id is given one, so that it can be retried if the active controller fails meanwhile. */
+export function adminService(calls: AdminCalls, random: Random): readonly Handler[] {
   return Object.entries(methods.admin).map(([name, method]) => {
-    return unary(method as Method<unknown, unknown>, calls[name as keyof AdminCalls] as unknown as Forward)
+    const forward = calls[name as keyof AdminCalls] as unknown as Forward
+    return unary(method as Method<AdminRequest, unknown>, (request, caller) =>
+      forward(request.requestId === '' ? { ...request, requestId: random.id() } : request, caller)
+    )
   })
 }

@@ -127,7 +127,7 @@ describe('the principal of an admin request', () => {
       timeoutMs: TIMEOUT_MS,
       signal: new AbortController().signal
     }
-    for (const handler of adminService(callsOfBroker())) {
+    for (const handler of adminService(callsOfBroker(), seededRandom(1))) {
       const { method, run } = handler as unknown as {
         readonly method: AnyMethod
         readonly run: (request: unknown, caller: Caller) => Promise<unknown>
