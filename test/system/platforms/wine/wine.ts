@@ -6,6 +6,7 @@ import { closeSync, mkdirSync, openSync, readFileSync, realpathSync, renameSync,
 import { join, relative } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 
+import { retry } from '../../../../src/lib/base/retry.ts'
 import { builtPath } from '../../../support/paths.ts'
 import { PROCESS_TIMEOUT_MS } from '../../../support/timeouts.ts'
 import { pathOf } from '../../deploy/programs.ts'
@@ -17,6 +18,7 @@ const NODE_VERSION = '20.20.2'
 /** Makes npm on this machine install the native packages of Windows. */
 export const FOR_WINDOWS = ['--os=win32', '--cpu=x64', '--force', '--ignore-scripts', '--no-bin-links']
 const POLL_MS = 50
+const PREFIX_ATTEMPTS = 3
 
 type Options = RunOptions & { readonly cwd?: string }
 
@@ -76,7 +78,7 @@ export class Wine {
     mkdirSync(this.#prefix.path('project'))
     const [staged] = await Promise.all([
       installProject(this.#prefix.path('project'), [...FOR_WINDOWS, `${NODE_PACKAGE}@${NODE_VERSION}`]),
-      this.#manage('wine', 'winecfg', '-v', 'win10')
+      this.#createPrefix()
     ])
     mkdirSync(join(this.project.dir, '..'))
     renameSync(staged.dir, this.project.dir)
@@ -87,37 +89,60 @@ export class Wine {
     writeFileSync(script, readFileSync(script, 'utf8').replace(/^endLocal & goto .* title %COMSPEC% & /m, ''))
   }
 
+  /**
+   * Wine creates the prefix when it first runs a program, with a version of Windows that is too old for Node.js. It
+   * occasionally fails to start, and this step involves nothing of Weir, so it is retried.
+   */
+  #createPrefix(): Promise<void> {
+    return retry({
+      run: () => this.#manage('wine', 'winecfg', '-v', 'win10'),
+      attemptsMax: PREFIX_ATTEMPTS,
+      pause: (_attempt, error) => Promise.resolve(console.warn(`retrying: ${String(error)}`))
+    })
+  }
+
   /** Stops every process of this prefix. */
   async close(): Promise<void> {
-    await this.#manage('wineserver', '-k')
+    // This fails if the server has already exited.
+    await this.#manage('wineserver', '-k').catch(() => undefined)
     await this.#manage('wineserver', '-w')
   }
 
+  /** Runs one of Wine's own programs. Rejects with the output unless the exit code is 0. */
   async #manage(program: string, ...args: readonly string[]): Promise<void> {
-    const env = { ...process.env, ...this.#env }
-    await once(spawn(program, args, { env, stdio: 'ignore', timeout: PROCESS_TIMEOUT_MS }), 'exit')
+    const { child, output } = this.#spawn(program, args, {})
+    const [code, signal] = (await once(child, 'exit')) as [number | null, string | null]
+    if (code !== 0) throw new Error(`${program} ${args.join(' ')} failed (${code ?? signal}):\n${output()}`)
   }
 
-  start(command: Launch['command'], options: Options = {}): WindowsProcess {
-    const { cwd = this.project.dir, env, input = '', timeoutMs = PROCESS_TIMEOUT_MS } = options
-    const modules = this.project.path('node_modules')
-    const nodeDir = join(modules, NODE_PACKAGE, 'bin')
-    const eventFile = this.onDrive(`event-${++this.#launches}`)
-    const koffi = this.windowsPath(join(modules, 'koffi'))
-    const launch: Launch = { command, input, eventFile: this.windowsPath(eventFile), koffi }
-    const launcher = this.windowsPath(builtPath('test/system/platforms/wine/main.ts'))
-    const path = [nodeDir, join(modules, '.bin')].map((dir) => this.windowsPath(dir)).join(';')
+  #spawn(program: string, args: readonly string[], { cwd, env, timeoutMs = PROCESS_TIMEOUT_MS }: Options) {
     // A pipe would not close, because Wine's own processes inherit it.
-    const outputFile = this.onDrive(`output-${this.#launches}`)
+    const outputFile = this.#prefix.path(`output-${++this.#launches}`)
     const log = openSync(outputFile, 'a')
-    const child = spawn('wine', [join(nodeDir, 'node.exe'), launcher], {
+    const child = spawn(program, args, {
       cwd,
-      env: { ...process.env, ...this.#env, ...env, WINEPATH: path, LAUNCH: JSON.stringify(launch) },
+      env: { ...process.env, ...this.#env, ...env },
       stdio: ['ignore', log, log],
       timeout: timeoutMs
     })
     closeSync(log)
-    const output = () => readFileSync(outputFile, 'utf8')
+    return { child, output: () => readFileSync(outputFile, 'utf8') }
+  }
+
+  start(command: Launch['command'], options: Options = {}): WindowsProcess {
+    const { cwd = this.project.dir, env, input = '' } = options
+    const modules = this.project.path('node_modules')
+    const nodeDir = join(modules, NODE_PACKAGE, 'bin')
+    const eventFile = this.onDrive(`event-${this.#launches}`)
+    const koffi = this.windowsPath(join(modules, 'koffi'))
+    const launch: Launch = { command, input, eventFile: this.windowsPath(eventFile), koffi }
+    const launcher = this.windowsPath(builtPath('test/system/platforms/wine/main.ts'))
+    const path = [nodeDir, join(modules, '.bin')].map((dir) => this.windowsPath(dir)).join(';')
+    const { child, output } = this.#spawn('wine', [join(nodeDir, 'node.exe'), launcher], {
+      ...options,
+      cwd,
+      env: { ...env, WINEPATH: path, LAUNCH: JSON.stringify(launch) }
+    })
     return {
       output,
       exitCode: once(child, 'exit').then(([code]) => code as number | null),
