@@ -9,7 +9,7 @@
 
 import { assert } from '../../../src/lib/base/assert.ts'
 import { noop } from '../../../src/lib/base/async.ts'
-import { DiskError, type Timers } from '../../../src/lib/ports.ts'
+import { DiskError, isOutOfSpace, type Timers } from '../../../src/lib/ports.ts'
 import {
   BATCH_HEADER_BYTES,
   baseOffset as batchBaseOffset,
@@ -97,7 +97,8 @@ async function openFiles(options: SegmentOptions) {
         if (!isIndex(kind) || !(error instanceof DiskError) || error.code !== 'ENOENT') throw error
         const isEmpty = files[0]!.size() === 0
         if (isEmpty && options.baseOffset === 0) return options.files.deferred(path)
-        if (!isEmpty) missing = `index file ${path} is missing`
+        if (isEmpty) return createOrDefer(options, path)
+        missing = `index file ${path} is missing`
         return options.files.create(path)
       })
       files.push(file)
@@ -107,6 +108,16 @@ async function openFiles(options: SegmentOptions) {
     throw error
   }
   return { files, missing }
+}
+
+/** Creates an empty index. On a full disk it defers that, because the log must open for retention to free space. */
+function createOrDefer({ files }: SegmentOptions, path: string): PooledFile {
+  try {
+    return files.create(path)
+  } catch (error) {
+    if (!isOutOfSpace(error)) throw error
+    return files.deferred(path)
+  }
 }
 
 /** Returns false if the first sector of a file is unreadable. Such an index is rebuilt in a new file. */

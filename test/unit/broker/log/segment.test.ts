@@ -189,6 +189,27 @@ describe('segment, open', () => {
     })
   }
 
+  it('creates the missing indexes of an empty segment, unless it is the first of its log', async () => {
+    const disk = await diskWithDir()
+    await Segment.createFirst(segmentOptions(disk)).close()
+    await Segment.createFirst(segmentOptions(disk, { baseOffset: 0 })).close()
+    expect(await Segment.open(segmentOptions(disk))).to.include({ needsRecovery: undefined, nextOffset: 100 })
+    for (const path of [INDEX, TIME_INDEX]) expect(await disk.exists(path), path).to.equal(true)
+    await Segment.open(segmentOptions(disk, { baseOffset: 0 }))
+    expect(await disk.exists(`${DIR}/00000000000000000000.index`)).to.equal(false)
+  })
+
+  it('opens an empty segment although the disk has no room for its missing indexes', async () => {
+    const disk = await diskWithDir()
+    await Segment.createFirst(segmentOptions(disk)).close()
+    disk.failNext('create', /[.]index$/, 'ENOSPC')
+    const segment = await Segment.open(segmentOptions(disk))
+    expect(await disk.exists(INDEX)).to.equal(false)
+    const bytes = batch(100)
+    segment.append(bytes, 0, bytes.length)
+    expect(await disk.exists(INDEX)).to.equal(true)
+  })
+
   it('continues indexing as if it had not been closed', async () => {
     const one = await diskWithDir()
     const other = await diskWithDir()
