@@ -42,7 +42,7 @@ export function deletedTopicService(deps: TopicServiceDependencies, timers: Time
       async ({ force, name, requestId, topicId }, { principal }, origin) => {
         throwIf(
           access.authorize(principal, actionOf('Admin/UndeleteTopic'), name) ??
-            checkTopicChange(deps, principal, 'createTopic', name)
+            checkTopicChange(deps, { principal, requestId }, 'createTopic', name)
         )
         const mayAlterAcls = access.isAuthorized(principal, 'alterCluster')
         const command = {

@@ -80,8 +80,6 @@ export const ADD_PARTITIONS = withAudit(methods.admin.addPartitions, ({ topics }
 
 export function topicService(deps: TopicServiceDependencies): readonly Handler[] {
   const { access, controller, forwarder, quotas } = deps
-  const changeFault = (principal: Principal, action: ActionName, name: string) =>
-    checkTopicChange(deps, principal, action, name)
   const pause = new AutoCreationPause(deps.clock)
   const awaitBrokers = () => waitForBrokers(deps)
   /** Charges the mutation quota for each added or deleted partition. Compares the current metadata with `before`. */
@@ -95,10 +93,11 @@ export function topicService(deps: TopicServiceDependencies): readonly Handler[]
   return [
     forwarder.idempotent(CREATE_TOPICS, async (request, caller, origin) => {
       const { principal } = caller
+      const { requestId } = request
       checkItemCount(request.topics)
       const topics = await runAuthorized(request.topics, {
         authorize: ({ name, configs }) =>
-          changeFault(principal, 'createTopic', name) ??
+          checkTopicChange(deps, { principal, requestId }, 'createTopic', name) ??
           checkSettingCount(configs.length) ??
           pause.check(caller) ??
           checkReservedName(caller, name) ??
@@ -130,7 +129,7 @@ export function topicService(deps: TopicServiceDependencies): readonly Handler[]
       const grace = purge === true ? undefined : gracePeriod(deps)
       const before = controller.image
       const results = await runAuthorized(names, {
-        authorize: (name) => changeFault(principal, 'deleteTopic', name),
+        authorize: (name) => checkTopicChange(deps, { principal, requestId }, 'deleteTopic', name),
         denied: (name, error) => ({ name, fault: error }),
         run: (allowed) => controller.submit({ kind: 'deleteTopics', names: allowed, grace }, requestId, origin)
       })
@@ -140,11 +139,13 @@ export function topicService(deps: TopicServiceDependencies): readonly Handler[]
     }),
     forwarder.idempotent(ADD_PARTITIONS, async (request, caller, origin) => {
       const { principal } = caller
+      const { requestId } = request
       checkItemCount(request.topics)
       const unsafe = await checkAddedPartitions(deps, principal, request)
       const before = controller.image
       const results = await runAuthorized(request.topics, {
-        authorize: (topic) => changeFault(principal, 'addPartitions', topic.name) ?? unsafe.get(topic),
+        authorize: (topic) =>
+          checkTopicChange(deps, { principal, requestId }, 'addPartitions', topic.name) ?? unsafe.get(topic),
         denied: ({ name }, error) => ({ name, fault: error }),
         run: (allowed) => addPartitions(deps, { ...request, topics: allowed }, origin)
       })
@@ -177,12 +178,14 @@ export function topicService(deps: TopicServiceDependencies): readonly Handler[]
 
 /** Returns an error if `principal` is not authorized for `action` or has exceeded its mutation quota. */
 export function checkTopicChange(
-  { access, quotas }: TopicServiceDependencies,
-  principal: Principal,
+  { access, controller, quotas }: TopicServiceDependencies,
+  { principal, requestId }: { readonly principal: Principal; readonly requestId: string },
   action: ActionName,
   name: string
 ): Fault | undefined {
-  return access.authorize(principal, action, name) ?? checkMutationQuota({ quotas }, principal)
+  // A retry only gets the stored response, and its first attempt may be what has exceeded the quota.
+  const isRetry = controller.latestImage.requests.has(requestId)
+  return access.authorize(principal, action, name) ?? (isRetry ? undefined : checkMutationQuota({ quotas }, principal))
 }
 
 export function checkMutationQuota(

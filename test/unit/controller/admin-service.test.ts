@@ -68,6 +68,22 @@ describe('admin service', () => {
       ])
     })
 
+    it('are reported as created to a retry, although the first attempt exceeded the mutation quota', async () => {
+      await alone()
+      await brokers(1)
+      const quota = { entity: [{ type: 'user' }], set: [{ key: 'controller_mutation_rate', value: 1 }], unset: [] }
+      await fixture.call(admin.alterQuotas, { quotas: [quota], validateOnly: false, requestId: '' })
+      const create = async (name: string) => {
+        const request = { requestId: name, topics: [topic(name, { partitions: 50 })], validateOnly: false }
+        return (await fixture.call(admin.createTopics, request)).topics[0]!.status!.name
+      }
+      expect([await create('a'), await create('a'), await create('b')]).to.deep.equal([
+        'NONE',
+        'NONE',
+        'THROTTLING_QUOTA_EXCEEDED'
+      ])
+    })
+
     it('are not created automatically between the parts of a Kafka request', async () => {
       await alone()
       const broker = await fixture.broker(1)
