@@ -35,6 +35,7 @@ import {
 import { MetadataDelta } from '../src/lib/metadata/delta.ts'
 import { checkFeatureLevel } from '../src/lib/metadata/feature-level.ts'
 import { EMPTY_IMAGE, type MetadataImage } from '../src/lib/metadata/image.ts'
+import { checkCommandBytes, COMMAND_BYTES_MAX } from '../src/lib/metadata/item-limit.ts'
 import type { MetadataRecord } from '../src/lib/metadata/records.ts'
 import { decodeSnapshotWithHistory, encodeSnapshot } from '../src/lib/metadata/snapshot.ts'
 import type { Logger, Metrics } from '../src/lib/ports.ts'
@@ -93,12 +94,6 @@ export interface ActiveControllerDependencies {
   /** Called when a snapshot has replaced the image. */
   restored(image: MetadataImage): void
 }
-
-/**
- * The maximum size of one command's Raft entry. It must stay below 8 MiB, because a larger entry causes a fatal error
- * in the Raft store.
- */
-const COMMAND_BYTES_MAX = 7 * 1024 * 1024
 
 /**
  * The commands that may be split across several Raft entries. They write a record of about 50 bytes for every partition
@@ -318,13 +313,8 @@ export class ActiveController {
     const tooNew = changes.find((record) => featureLevelOf(record) > next.featureLevel)
     if (tooNew !== undefined) return errFrom(checkFeatureLevel(next, featureLevelOf(tooNew), 'this change')!)
     const data = encodeJoined(this.#withKeepAlive(changes))
-    if (data.length > COMMAND_BYTES_MAX) {
-      return err(
-        'INVALID_REQUEST',
-        `the request produces ${data.length} bytes of metadata, the limit is ${COMMAND_BYTES_MAX}`,
-        'split it into smaller requests'
-      )
-    }
+    const tooLarge = checkCommandBytes(data.length)
+    if (tooLarge !== undefined) return errFrom(tooLarge)
     // The origin has at most a few kilobytes, and does not count toward the limit.
     const isRecorded = origin !== undefined && supports(next, 'history')
     const first = isRecorded ? [originRecord(this.#deps.wallMs(), origin)] : []

@@ -1,5 +1,6 @@
 // The broker's gRPC Admin service, which forwards every call to the active controller.
 
+import { isCommandTooLarge } from '../../../src/lib/metadata/item-limit.ts'
 import { unary, type Caller, type Handler, type Method, type Random } from '../../../src/lib/ports.ts'
 import { methods } from '../../../src/lib/rpc/protos.ts'
 import type { AdminCalls } from '../../cluster/admin-calls.ts'
@@ -15,8 +16,13 @@ type Forward = (request: AdminRequest, caller: Caller) => Promise<unknown>
 export function adminService(calls: AdminCalls, random: Random): readonly Handler[] {
   return Object.entries(methods.admin).map(([name, method]) => {
     const forward = calls[name as keyof AdminCalls] as unknown as Forward
-    return unary(method as Method<AdminRequest, unknown>, (request, caller) =>
-      forward(request.requestId === '' ? { ...request, requestId: random.id() } : request, caller)
-    )
+    return unary(method as Method<AdminRequest, unknown>, (request, caller) => {
+      if (request.requestId !== '') return forward(request, caller)
+      return forward({ ...request, requestId: random.id() }, caller).catch((error: unknown) => {
+        // The controller stores the response with the id, so the change alone may still fit.
+        if (!isCommandTooLarge(error)) throw error
+        return forward(request, caller)
+      })
+    })
   })
 }
