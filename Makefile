@@ -185,7 +185,7 @@ bench-clients: build
 # Runs every benchmark that the manual publishes, stores the results, and regenerates the tables. SMOKE=1 only checks
 # that this works, and writes the results and the page to .cache/smoke-results.
 figures: export STORE = 1
-figures: export TRIALS ?= $(if $(SMOKE),1,20)
+figures: export TRIALS = $(if $(SMOKE),1,20)
 figures: export JOBS_PERCENT = $(if $(SMOKE),5,100)
 figures: build
 	@BENCH=idle,console-memory node dist/test/tools/bench/main.js
