@@ -1,17 +1,16 @@
 // Measures scalability: up to 100,000 partitions on one broker, and random reads in a log of up to 40 GB.
 
-import { statSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 
-import { IDLE_CHECKPOINTS } from '../../../broker/log/idle-summarizer.ts'
 import { seededRandom } from '../../../src/lib/base/seeded-random.ts'
 import { LocalCluster } from '../../../src/cli/local/local-cluster.ts'
 import { connect, type Weir } from '../../../src/client/index.ts'
-import { BROKER_KEYS } from '../../../src/lib/config/broker-keys.ts'
 import { fetch } from '../../../src/lib/kafka/messages/record-messages.ts'
 import { nodeDisk } from '../../../src/lib/os/node-disk.ts'
 import { IDLE_SUMMARIES_FILE } from '../../../src/lib/storage/file-names.ts'
+import { decodeIdleSummaries, type IdleSummary } from '../../../src/lib/storage/idle-summaries.ts'
 import { CONFIG, createDataDirFixture } from '../../unit/broker/log/log-fixture.ts'
 import { batch } from '../../unit/broker/log/samples.ts'
 import { KafkaClient } from '../../support/kafka-client.ts'
@@ -28,8 +27,7 @@ const TIMEOUT_MS = 300_000
 /** The time allowed for background writes to finish. It is longer than the checkpoint interval. */
 const REST_MS = reduced(12_000)
 const IDLE_MS = 15_000
-/** Two runs of the task that summarizes idle logs, and a checkpoint before and after them. */
-const SUMMARY_MS = (2 * IDLE_CHECKPOINTS + 2) * BROKER_KEYS['log.checkpoint.interval.ms'].default
+const SUMMARY_POLL_MS = 5_000
 const SETTLE_MS_MAX = 600_000
 const GIGABYTES = [1, 10, 40]
 /**
@@ -60,17 +58,19 @@ async function seconds(act: () => Promise<unknown>): Promise<number> {
   return (performance.now() - beganMs) / 1000
 }
 
-/** Waits until the broker has summarized the logs that are idle now, and a checkpoint has followed. */
-async function untilSummarized({ brokers }: LocalCluster): Promise<void> {
+/** Waits until the broker's idle summaries cover the record in each of its `count` logs. */
+async function untilSummarized({ brokers }: LocalCluster, count: number): Promise<void> {
   const path = join(brokers[0]!.dir, IDLE_SUMMARIES_FILE)
   const deadlineMs = performance.now() + SETTLE_MS_MAX
-  const modifiedMs = () => statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0
-  const beganMs = Date.now()
-  await sleep(SUMMARY_MS)
-  // A run that settles many logs delays the next one, so wait until the file has stopped changing.
-  while (modifiedMs() < beganMs || Date.now() - modifiedMs() < SUMMARY_MS / 2 + REST_MS) {
-    if (performance.now() > deadlineMs) throw new Error(`${path} is not current after ${SETTLE_MS_MAX} ms`)
-    await sleep(1_000)
+  for (;;) {
+    const summaries = existsSync(path) ? decodeIdleSummaries(readFileSync(path)) : new Map<string, IdleSummary>()
+    if (typeof summaries === 'string') throw new Error(`${path}: ${summaries}`)
+    const covered = [...summaries.values()].filter(({ summary }) => summary.segments.at(-1)!.nextOffset > 0).length
+    if (covered >= count) return
+    if (performance.now() > deadlineMs) {
+      throw new Error(`${path} covers ${covered} of ${count} logs after ${SETTLE_MS_MAX} ms`)
+    }
+    await sleep(SUMMARY_POLL_MS)
   }
 }
 
@@ -110,7 +110,7 @@ export function growthRow({ options }: Harness): Promise<Measurement[]> {
           Array.from({ length: TOPIC_PARTITIONS }, (_, partition) => producer.send({ topic, partition, value: 'x' }))
         )
       }
-      await untilSummarized(cluster)
+      await untilSummarized(cluster, topics.length * TOPIC_PARTITIONS)
       const rested = await restart('SIGKILL')
       await sleep(REST_MS)
       lines.push(
