@@ -108,12 +108,15 @@ export class LogCheckpointer {
   }
 
   async #write(): Promise<void> {
-    const logs = [...this.#unsaved]
-    for (const hosted of logs) {
+    const logs: HostedLog[] = []
+    await forEachYielding(this.#timers, [...this.#unsaved], 1, (hosted) => {
+      // The log may have been removed meanwhile.
+      if (!this.#unsaved.has(hosted)) return
       const { log, name, topicId } = hosted
       if (!log.checkpoint.needsPreparation) this.#unsaved.delete(hosted)
-      this.#checkpoints.set(name, log.checkpoint.toRecord(topicId, log.integrity.storedDamage))
-    }
+      this.#checkpoints.stage(name, log.checkpoint.toRecord(topicId, log.integrity.storedDamage))
+      logs.push(hosted)
+    })
     try {
       await this.#checkpoints.write()
     } catch (error) {

@@ -5,13 +5,14 @@
 // uncommitted records. This module therefore tracks an upper bound for both, and a truncation waits until they are low
 // enough.
 
-import type { Disk, Logger } from '../../../src/lib/ports.ts'
+import { forEachYielding } from '../../../src/lib/base/async.ts'
+import type { Disk, Logger, Timers } from '../../../src/lib/ports.ts'
 import { crc32c } from '../../../src/lib/records/crc32c.ts'
 import { REPLICA_STATE_FILES, retainedTopicId } from '../../../src/lib/storage/file-names.ts'
 import {
   EMPTY_RECORD,
-  encodeReplicaState,
   RECORD_NUMBERS,
+  ReplicaStateEncoder,
   type LogDamage,
   type ReplicaRecord,
   type ReplicaState
@@ -28,6 +29,10 @@ export interface DataDir {
   readonly logger: Logger
 }
 
+interface CheckpointsDependencies extends DataDir {
+  readonly timers: Timers
+}
+
 /** A lower bound for the log start offset and the tier on disk, and upper bounds for the other offsets. */
 type StoredBounds = Pick<
   ReplicaRecord,
@@ -35,7 +40,7 @@ type StoredBounds = Pick<
 >
 
 export class Checkpoints {
-  readonly #deps: DataDir
+  readonly #deps: CheckpointsDependencies
   #header: Omit<ReplicaState, 'records'>
   /** The records that the next `write` saves, keyed by partition directory name. */
   readonly #records: Map<string, ReplicaRecord>
@@ -48,7 +53,7 @@ export class Checkpoints {
   #usesStateFile: boolean
   #writtenEpoch: number | undefined
 
-  constructor(deps: DataDir, { records, ...header }: ReplicaState, usesStateFile: boolean) {
+  constructor(deps: CheckpointsDependencies, { records, ...header }: ReplicaState, usesStateFile: boolean) {
     this.#deps = deps
     this.#header = { ...header, cleanEpoch: -1, verifiedLogs: [] }
     this.#records = new Map(records)
@@ -104,6 +109,15 @@ export class Checkpoints {
     else this.#records.set(name, record)
   }
 
+  /**
+   * Like `set`, for a write that is still collecting its records. The bounds include the record at once, so that a
+   * truncation before the write waits for another checkpoint, as it does during the write.
+   */
+  stage(name: string, record: ReplicaRecord): void {
+    this.set(name, record)
+    if (!this.isSaved(name)) this.#widenBounds(name, this.#records.get(name) ?? EMPTY_RECORD)
+  }
+
   /** Adds `damage` to the record of a log that is not open. */
   addDamage(name: string, damage: LogDamage): void {
     const record = this.get(name) ?? { ...EMPTY_RECORD, abortedChecksum: this.#usesStateFile ? 0 : -1 }
@@ -138,16 +152,7 @@ export class Checkpoints {
   /** Makes all changes durable. Like the following methods, it rejects with DiskError, and calls must not overlap. */
   async write(): Promise<void> {
     const changed = Array.from(this.#changed, (name) => ({ name, record: this.#records.get(name) }))
-    for (const { name, record = EMPTY_RECORD } of changed) {
-      const bounds = this.boundsOf(name)
-      this.#bounds.set(name, {
-        ...bounds,
-        recoveryPoint: Math.max(bounds.recoveryPoint, record.recoveryPoint),
-        highWatermark: Math.max(bounds.highWatermark, record.highWatermark),
-        clearOffset: Math.max(bounds.clearOffset, record.clearOffset),
-        logStartOffset: Math.min(bounds.logStartOffset, record.logStartOffset)
-      })
-    }
+    for (const { name, record = EMPTY_RECORD } of changed) this.#widenBounds(name, record)
     await (this.#usesStateFile ? this.#writeStateFile() : this.writeOffsetFiles())
     for (const { name, record } of changed) {
       if (record === undefined) this.#bounds.delete(name)
@@ -156,11 +161,31 @@ export class Checkpoints {
     }
   }
 
+  /** Makes the bounds hold whether or not `record` reaches the disk. */
+  #widenBounds(name: string, record: ReplicaRecord): void {
+    const bounds = this.boundsOf(name)
+    const isWithin =
+      record.recoveryPoint <= bounds.recoveryPoint &&
+      record.highWatermark <= bounds.highWatermark &&
+      record.clearOffset <= bounds.clearOffset &&
+      record.logStartOffset >= bounds.logStartOffset
+    if (isWithin) return
+    this.#bounds.set(name, {
+      ...bounds,
+      recoveryPoint: Math.max(bounds.recoveryPoint, record.recoveryPoint),
+      highWatermark: Math.max(bounds.highWatermark, record.highWatermark),
+      clearOffset: Math.max(bounds.clearOffset, record.clearOffset),
+      logStartOffset: Math.min(bounds.logStartOffset, record.logStartOffset)
+    })
+  }
+
   #writeStateFile(): Promise<void> {
     return this.#writeStale(REPLICA_STATE_FILES, async () => {
       this.#header = { ...this.#header, sequence: this.#header.sequence + 1 }
-      const bytes = encodeReplicaState({ ...this.#header, records: this.#records })
       const { directoryEpoch } = this.#header
+      const encoder = new ReplicaStateEncoder(this.#header)
+      await forEachYielding(this.#deps.timers, [...this.#records], 1, ([name, record]) => encoder.add(name, record))
+      const bytes = encoder.finish()
       await writeDuplicated(this.#deps, REPLICA_STATE_FILES, bytes)
       this.#writtenEpoch = directoryEpoch
       for (const file of REPLICA_STATE_FILES) this.#checksums.set(file, crc32c(bytes))
@@ -168,13 +193,13 @@ export class Checkpoints {
   }
 
   writeOffsetFiles(): Promise<void> {
-    const { dir, disk } = this.#deps
+    const { dir, disk, timers } = this.#deps
     const stale = OFFSET_FILES.filter(([, file]) => this.#staleFiles.has(file))
     const files = stale.map(([, file]) => file)
     return this.#writeStale(files, async () => {
-      const records = new Map(this.#records)
+      const records = [...this.#records]
       for (const [key, file] of stale) {
-        const bytes = Buffer.from(encodeOffsetFile(records, key, !this.#usesStateFile))
+        const bytes = Buffer.from(await encodeOffsetFile(timers, records, key, !this.#usesStateFile))
         await writeSmallFile(disk, `${dir}/${file}`, bytes)
         this.#checksums.set(file, crc32c(bytes))
       }

@@ -1,6 +1,6 @@
 // Opens a broker's data directory: locks it, verifies its identity, and decides which of the stored state to believe.
 
-import { DiskError, type Random } from '../../../src/lib/ports.ts'
+import { DiskError, type Random, type Timers } from '../../../src/lib/ports.ts'
 import { partitionNameOf, REPLICA_STATE_FILES } from '../../../src/lib/storage/file-names.ts'
 import type { IdleSummary } from '../../../src/lib/storage/idle-summaries.ts'
 import { rejectKafkaDirectory } from '../../../src/lib/storage/kafka-directory.ts'
@@ -29,6 +29,7 @@ export interface DataDirectoryOptions extends FreeSpaceDependencies {
   readonly nodeId: number
   readonly clusterId: string
   readonly random: Random
+  readonly timers: Timers
 }
 
 export interface DataDirectory {

@@ -1,7 +1,8 @@
 // Reads and encodes the checkpoint files in Kafka's format, each of which holds one offset of every log. They have no
 // checksum, so they are read only until the data directory has a replica state file.
 
-import type { Disk, Logger } from '../../../src/lib/ports.ts'
+import { forEachYielding } from '../../../src/lib/base/async.ts'
+import type { Disk, Logger, Timers } from '../../../src/lib/ports.ts'
 import { decodeOffsets, encodeOffsets, type CheckpointEntry } from '../../../src/lib/storage/checkpoint-format.ts'
 import {
   CLEANED_OFFSETS_FILE,
@@ -64,16 +65,17 @@ async function readOffsets(disk: Disk, dir: string, file: string, logger: Logger
  * Encodes the file that holds the offset `key`. A log start offset that is too high deletes records on all replicas. If
  * the file `isBelieved`, it therefore lists each twice, and every release then uses the smaller one.
  */
-export function encodeOffsetFile(
-  records: ReadonlyMap<string, LogOffsets>,
+export async function encodeOffsetFile(
+  timers: Timers,
+  records: readonly (readonly [name: string, offsets: LogOffsets])[],
   key: (typeof OFFSET_FILES)[number][0],
   isBelieved: boolean
-): string {
+): Promise<string> {
   const entries: CheckpointEntry[] = []
-  for (const [name, { [key]: offset }] of records) {
-    if (offset < 0 || retainedTopicId(name) !== undefined) continue
+  await forEachYielding(timers, records, 1, ([name, { [key]: offset }]) => {
+    if (offset < 0 || retainedTopicId(name) !== undefined) return
     const dash = name.lastIndexOf('-')
     entries.push({ topic: name.slice(0, dash), partition: Number(name.slice(dash + 1)), offset })
-  }
+  })
   return encodeOffsets(isBelieved && key === 'logStartOffset' ? entries.concat(entries) : entries)
 }

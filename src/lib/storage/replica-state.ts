@@ -134,23 +134,30 @@ export interface ReplicaState {
   readonly records: ReadonlyMap<string, ReplicaRecord>
 }
 
-export function encodeReplicaState(state: ReplicaState): Uint8Array {
-  const { cleanEpoch, directoryEpoch, identity, records, sequence, verifiedLogs, voters } = state
-  const writer = new ByteWriter()
-  writer.int32(0)
-  writer.int16(directoryEpoch > 0 ? LINEAGE_VERSION : VERSION)
-  writer.int64(sequence)
-  writer.string(identity.clusterId)
-  writer.int32(identity.nodeId)
-  writer.string(identity.directoryId)
-  writer.int64(cleanEpoch)
-  writer.string(voters)
-  if (directoryEpoch > 0) {
-    writer.int64(directoryEpoch)
-    writer.uvarint(verifiedLogs.length)
-    for (const name of verifiedLogs) writer.string(name)
+/** Encodes the replica state one record at a time, so that the caller can yield to the event loop in between. */
+export class ReplicaStateEncoder {
+  readonly #writer = new ByteWriter()
+
+  constructor(header: Omit<ReplicaState, 'records'>) {
+    const { cleanEpoch, directoryEpoch, identity, sequence, verifiedLogs, voters } = header
+    const writer = this.#writer
+    writer.int32(0)
+    writer.int16(directoryEpoch > 0 ? LINEAGE_VERSION : VERSION)
+    writer.int64(sequence)
+    writer.string(identity.clusterId)
+    writer.int32(identity.nodeId)
+    writer.string(identity.directoryId)
+    writer.int64(cleanEpoch)
+    writer.string(voters)
+    if (directoryEpoch > 0) {
+      writer.int64(directoryEpoch)
+      writer.uvarint(verifiedLogs.length)
+      for (const name of verifiedLogs) writer.string(name)
+    }
   }
-  for (const [name, record] of records) {
+
+  add(name: string, record: ReplicaRecord): void {
+    const writer = this.#writer
     const { firstLocalEpoch, idsStartOffset, layout, tier, topicId } = record
     const damage = encodedDamage(record)
     writer.string(name)
@@ -166,11 +173,14 @@ export function encodeReplicaState(state: ReplicaState): Uint8Array {
     if (firstLocalEpoch !== undefined) writer.varlong(firstLocalEpoch)
     if (tier !== undefined) writeTierState(writer, tier)
     if (idsStartOffset !== undefined) writer.varlong(idsStartOffset)
-    if (damage === undefined) continue
+    if (damage === undefined) return
     writer.varlong(damage.lostEnd)
     writer.string(damage.reason)
   }
-  return seal(writer.finish(), 0)
+
+  finish(): Uint8Array {
+    return seal(this.#writer.finish(), 0)
+  }
 }
 
 function encodedDamage({ damage, isBeingRemoved }: ReplicaRecord): LogDamage | undefined {

@@ -6,7 +6,7 @@ import { writeInt64 } from '../../../../src/lib/base/int64.ts'
 import { buildBatch } from '../../../../src/lib/records/builder.ts'
 import { LOG_SUFFIX, offsetFileName } from '../../../../src/lib/storage/file-names.ts'
 import { encodeLayout } from '../../../../src/lib/storage/log-layout.ts'
-import { EMPTY_RECORD, encodeReplicaState } from '../../../../src/lib/storage/replica-state.ts'
+import { EMPTY_RECORD, ReplicaStateEncoder } from '../../../../src/lib/storage/replica-state.ts'
 import { SimFile } from '../sim-file.ts'
 import { DurableJournal } from './durable-journal.ts'
 import { KnownBatches, ReplicaLogReader } from './known-batches.ts'
@@ -48,15 +48,16 @@ function segmentFiles(segments: Segments, isRevived: boolean): (readonly [string
 function diskOf({ isClean = false, listed, own, recoveryPoint, revived }: Directory): DiskView {
   const segments = listed.map((baseOffset) => ({ baseOffset, mayHaveGaps: false, replacement: undefined }))
   const layout = encodeLayout({ startOffset: 0, epochs: [], sealed: [], segments })
-  const state = encodeReplicaState({
+  const encoder = new ReplicaStateEncoder({
     sequence: 1,
     identity: { clusterId: 'c', nodeId: 1, directoryId: 'd' },
     cleanEpoch: isClean ? 1 : -1,
     voters: '',
     directoryEpoch: 0,
-    verifiedLogs: [],
-    records: new Map([['t-0', { ...EMPTY_RECORD, recoveryPoint, layout }]])
+    verifiedLogs: []
   })
+  encoder.add('t-0', { ...EMPTY_RECORD, recoveryPoint, layout })
+  const state = encoder.finish()
   const logs = [...segmentFiles(own, false), ...segmentFiles(revived, true)]
   const files = new Map([...logs, ['/d/replica-state.1', fileOf(state)]])
   return {
