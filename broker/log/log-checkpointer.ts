@@ -114,7 +114,7 @@ export class LogCheckpointer {
       if (!this.#unsaved.has(hosted)) return
       const { log, name, topicId } = hosted
       if (!log.checkpoint.needsPreparation) this.#unsaved.delete(hosted)
-      this.#checkpoints.stage(name, log.checkpoint.toRecord(topicId, log.integrity.storedDamage))
+      this.#checkpoints.set(name, log.checkpoint.toRecord(topicId, log.integrity.storedDamage))
       logs.push(hosted)
     })
     try {

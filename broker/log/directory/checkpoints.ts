@@ -94,7 +94,10 @@ export class Checkpoints {
     return this.#records.get(name)
   }
 
-  /** Sets the record that the next `write` saves. Passing undefined removes it. */
+  /**
+   * Sets the record that the next `write` saves. Passing undefined removes it. The bounds include the record at once,
+   * because a checkpoint that is still collecting records would save it without reading the log again.
+   */
   set(name: string, record: ReplicaRecord | undefined): void {
     const before = this.#records.get(name)
     // A retained log needs a record even if it was empty at its last checkpoint.
@@ -105,17 +108,9 @@ export class Checkpoints {
       if ((before ?? EMPTY_RECORD)[key] !== record?.[key]) this.#staleFiles.add(file)
     }
     this.#changed.add(name)
+    this.#widenBounds(name, record)
     if (record === undefined) this.#records.delete(name)
     else this.#records.set(name, record)
-  }
-
-  /**
-   * Like `set`, for a write that is still collecting its records. The bounds include the record at once, so that a
-   * truncation before the write waits for another checkpoint, as it does during the write.
-   */
-  stage(name: string, record: ReplicaRecord): void {
-    this.set(name, record)
-    if (!this.isSaved(name)) this.#widenBounds(name, this.#records.get(name) ?? EMPTY_RECORD)
   }
 
   /** Adds `damage` to the record of a log that is not open. */
@@ -152,24 +147,19 @@ export class Checkpoints {
   /** Makes all changes durable. Like the following methods, it rejects with DiskError, and calls must not overlap. */
   async write(): Promise<void> {
     const changed = Array.from(this.#changed, (name) => ({ name, record: this.#records.get(name) }))
-    for (const { name, record = EMPTY_RECORD } of changed) this.#widenBounds(name, record)
     await (this.#usesStateFile ? this.#writeStateFile() : this.writeOffsetFiles())
     for (const { name, record } of changed) {
       if (record === undefined) this.#bounds.delete(name)
       else this.#bounds.set(name, record)
-      if (record === this.#records.get(name)) this.#changed.delete(name)
+      const latest = this.#records.get(name)
+      if (record === latest) this.#changed.delete(name)
+      else this.#widenBounds(name, latest)
     }
   }
 
   /** Makes the bounds hold whether or not `record` reaches the disk. */
-  #widenBounds(name: string, record: ReplicaRecord): void {
+  #widenBounds(name: string, record = EMPTY_RECORD): void {
     const bounds = this.boundsOf(name)
-    const isWithin =
-      record.recoveryPoint <= bounds.recoveryPoint &&
-      record.highWatermark <= bounds.highWatermark &&
-      record.clearOffset <= bounds.clearOffset &&
-      record.logStartOffset >= bounds.logStartOffset
-    if (isWithin) return
     this.#bounds.set(name, {
       ...bounds,
       recoveryPoint: Math.max(bounds.recoveryPoint, record.recoveryPoint),

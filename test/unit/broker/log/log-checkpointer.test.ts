@@ -58,7 +58,8 @@ describe('a checkpoint of many logs', () => {
   it('also yields while it encodes the unchanged logs, and saves the records that it started with', async () => {
     const { checkpoints, logs, saved, stored, time } = await pausedCheckpoint()
     await time.result(saved)
-    const [first, last] = [logs[0]!.name, logs.at(-1)!.name]
+    const first = logs[0]!.name
+    const last = logs.at(-1)!.name
     const lower = (name: string) => checkpoints.set(name, { ...checkpoints.get(name)!, recoveryPoint: 4 })
     lower(first)
     const written = checkpoints.write()
@@ -77,6 +78,18 @@ describe('a checkpoint of many logs', () => {
     checkpointer.changed(first)
     await time.result(Promise.all([checkpointer.lower(first), saved]))
     expect(stored().get(first.name)).to.include({ recoveryPoint: 4 })
+  })
+
+  it('keeps a record within the bounds that is set while an earlier one is written', async () => {
+    const { checkpoints, logs, saved, time } = await pausedCheckpoint()
+    await time.result(saved)
+    const { name } = logs[0]!
+    const raise = (recoveryPoint: number) => checkpoints.set(name, { ...checkpoints.get(name)!, recoveryPoint })
+    raise(20)
+    const written = checkpoints.write()
+    raise(30)
+    await time.result(written)
+    expect(checkpoints.boundsOf(name).recoveryPoint).to.equal(30)
   })
 
   it('saves no record of a log that is removed before its turn', async () => {
