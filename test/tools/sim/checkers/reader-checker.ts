@@ -20,6 +20,8 @@ export class ReaderChecker {
   readonly #fail: (what: string) => void
   readonly #positions = new Map<CommittedLog, number>()
   readonly #restarts = new Map<CommittedLog, number>()
+  /** The epoch of the leader that has rejected the reader's position as deleted, until the reader has a new one. */
+  readonly #deletedIn = new Map<CommittedLog, number>()
   readonly #delivered = new Set<LoggedRecord>()
 
   /** `logs` is a live array to which the caller adds new partitions. */
@@ -88,8 +90,19 @@ export class ReaderChecker {
    */
   reset(log: CommittedLog, offset: number, leaderEpoch: number): void {
     if (leaderEpoch < 0 && this.#rules.delivery === 'exactly-once') this.#positions.delete(log)
+    if (offset < log.startOffset) this.#deletedIn.set(log, leaderEpoch)
     if (leaderEpoch < log.leaderEpoch || offset < log.startOffset || offset > log.endOffset) return
     this.#fail(`W8: a leader reports a valid offset as out of range: ${log.name}@${offset} in epoch ${leaderEpoch}`)
+  }
+
+  /**
+   * Notes the log start offset to which the reader seeks after a reset. As in Kafka, a failover can undo a deletion that
+   * the followers had not copied yet, so a later leader may send the reader back. The same leader must not.
+   */
+  restart(log: CommittedLog, startOffset: number, leaderEpoch: number): void {
+    const isUndone = leaderEpoch > (this.#deletedIn.get(log) ?? Infinity) && startOffset < this.#position(log)
+    this.#deletedIn.delete(log)
+    if (isUndone) this.#positions.set(log, startOffset)
   }
 
   /** Checks the offset at which, according to the leader of `leaderEpoch`, the epoch of the reader's position ends. */

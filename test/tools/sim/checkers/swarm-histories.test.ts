@@ -73,6 +73,23 @@ describe('swarm checkers', () => {
       expectFailure(/^W9/)
     })
 
+    it('reports a repeat after a reset, unless a later leader still has the deleted records', () => {
+      const log = newLog()
+      const first = append(log, 'a')
+      const rereadFrom = (leaderEpoch: number) => {
+        const reading = read([first])
+        reading.reset(log, 1, 1)
+        reading.restart(log, 0, leaderEpoch)
+        reading.see(first)
+      }
+      append(log, 'b')
+      log.startOffset = 2
+      rereadFrom(2)
+      expect(failures).to.deep.equal([])
+      rereadFrom(1)
+      expectFailure(/^W5/)
+    })
+
     it('reports a record that is not in the log, or differs from it', () => {
       const record = append(newLog(), 'a')
       read([{ ...record, offset: 1 }])

@@ -170,7 +170,8 @@ export class KafkaFetcher {
   }
 
   async #startOffset({ leaderEpoch: currentLeaderEpoch, leaderId }: KnownLeader): Promise<number> {
-    const { partition: partitionIndex, topic: name } = this.#options.log.identity
+    const { log, reading } = this.#options
+    const { partition: partitionIndex, topic: name } = log.identity
     const { topics } = await this.#connections.send(leaderId, listOffsets, {
       replicaId: -1,
       isolationLevel: READ_COMMITTED,
@@ -178,6 +179,7 @@ export class KafkaFetcher {
     })
     const result = topics[0]!.partitions[0]!
     expectOk(result)
+    reading.restart(log, result.offset, currentLeaderEpoch)
     return result.offset
   }
 }
