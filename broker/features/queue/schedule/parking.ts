@@ -1,7 +1,8 @@
 // Moves records between the record states and the parked records, and enforces order by key. It performs no I/O.
 //
 // Each unfinished offset before the end offset is in exactly one of the two. Under ordering, a key is active while it has
-// a record in the record states. Its parked records are then all blocked; otherwise, all but the first one are.
+// a record in the record states that is not dead. Its parked records are then all blocked; otherwise, all but the first
+// one are. A dead job blocks only the later jobs of its key.
 
 import { hasSameState, isAvailable, newRun, sizeOf, type Run } from '../record-runs.ts'
 import type { RecordStates } from '../record-states.ts'
@@ -224,7 +225,7 @@ export class Parking<Holder> {
         while (isAvailable(run) && !run.isFinished && parked.size - sizeBefore < STEP_RECORDS) this.#parkFirst(run)
         this.#hasUnkeyedRuns ||= !run.isFinished && !run.isUnscanned && !run.isDead
       } else if (keyHash !== NO_KEY && isAvailable(run)) {
-        const first = Math.min(keys.firstOf(keyHash), this.deadKeys.firstOf(keyHash))
+        const first = Math.min(keys.firstOf(keyHash), this.#firstDeadOf(keyHash))
         if (this.#active.countOf(keyHash) === 1 && first > run.first) continue
         while (!run.isFinished) this.#parkFirst(run)
       }
@@ -235,7 +236,11 @@ export class Parking<Holder> {
   }
 
   #isBlocked(keyHash: number, offset: number): boolean {
-    return this.#active.countOf(keyHash) > 0 || this.deadKeys.firstOf(keyHash) < offset
+    return this.#active.countOf(keyHash) > 0 || this.#firstDeadOf(keyHash) < offset
+  }
+
+  #firstDeadOf(keyHash: number): number {
+    return Math.min(this.#active.firstDeadOf(keyHash), this.deadKeys.firstOf(keyHash))
   }
 
   #updateActive(keys: KeyIndex, now: Instant): void {

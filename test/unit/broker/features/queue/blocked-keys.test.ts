@@ -1,4 +1,4 @@
-// Tests share.ordering.block.on.dead in one share partition, on virtual time.
+// Tests which jobs of its key a dead job blocks, in one share partition, on virtual time.
 
 import { expect } from 'chai'
 
@@ -6,7 +6,9 @@ import { startOffsetOf } from '../../../../../broker/group/share/delivery-state.
 import type { ShareGroupSettings } from '../../../../../broker/group/share/share-settings.ts'
 import { cancelShareJob, retryShareJob } from '../../../../../broker/features/queue/jobs/job-changes.ts'
 import { MemoryLetters } from './memory-letters.ts'
-import { VirtualQueue } from './schedule/virtual-queue.ts'
+import { HOUR_MS, VirtualQueue } from './schedule/virtual-queue.ts'
+
+const BEYOND_DELAY_LIMIT_MS = 1_000_000 * HOUR_MS
 
 describe('a key behind its dead job', () => {
   let letters: MemoryLetters
@@ -95,6 +97,20 @@ describe('a key behind its dead job', () => {
     await queue.time.advance(15_000)
     expect(await run('accept')).to.deep.equal([])
     expect(queue.status).to.include({ deadLetters: 1, blocked: 1 })
+  })
+
+  it('runs the earlier jobs while a job that is dead on arrival waits for its dead-letter topic', async () => {
+    queue = await VirtualQueue.start({ ordering: 'key', deadLetterTopic: 'absent' }, 4)
+    queue.letters = new MemoryLetters().topics
+    await queue.failOver()
+    await queue.add([{ key: 'a' }, { key: 'a' }, { key: 'a', delayMs: BEYOND_DELAY_LIMIT_MS }, { key: 'a' }])
+    expect(await run('accept')).to.deep.equal([0])
+    await queue.failOver()
+    expect(await run('accept')).to.deep.equal([1])
+    expect(await run('accept')).to.deep.equal([])
+    queue.settings = { ...queue.settings, deadLetterTopic: '' }
+    await queue.time.advance(15_000)
+    expect(await run('accept')).to.deep.equal([3])
   })
 
   it('does not stop other keys, beyond the limits on locks and on the index', async () => {
