@@ -18,8 +18,9 @@ function electDamaged(
   check()
   first.disk.damagedPaths = new Set([first.dir])
   first.cutTo(end)
+  const { epochs } = first.replica.log
   first.losePower(seededRandom(1))
-  first.replica.log.integrity = { condition }
+  Object.assign(first.replica.log, { epochs, integrity: { condition } })
   partition.world.nowMs = waitedMs
   partition.commit({ leader: 1, isr: [1], eligible: [], leaderEpoch: 2 })
   partition.learn(first)
@@ -27,7 +28,7 @@ function electDamaged(
 }
 
 /** Returns a partition whose fourth batch was committed by b1 alone. */
-function committedAlone(): ReplicationFixture {
+function committedAlone(epochs?: object): ReplicationFixture {
   const fixture = settled()
   const {
     brokers: [first],
@@ -38,6 +39,7 @@ function committedAlone(): ReplicationFixture {
   partition.learn(first)
   partition.append(first)
   first.flush()
+  Object.assign(first.replica.log, { epochs })
   first.replica.minIsr = 1
   first.replica.log.highWatermark = 4
   check(first)
@@ -87,6 +89,14 @@ describe('data loss checker', () => {
     reportLoss(fixture)
     checkVerdicts(fixture)
     expect(partition.violations).to.deep.equal([])
+  })
+
+  it("sees the loss in a long enough log from an earlier epoch, although the leader's own epoch has begun", () => {
+    const epochs = { latestEpoch: 1, epochAt: () => 1 }
+    const fixture = committedAlone(epochs)
+    Object.assign(epochs, { latestEpoch: 2, epochAt: () => 0 })
+    electDamaged(fixture, 4)
+    expect([fixture.partition.violations, [...fixture.replication.losses.lossy]]).to.deep.equal([[], ['t-0']])
   })
 
   for (const isUnclean of [false, true]) {
