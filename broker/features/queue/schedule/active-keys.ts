@@ -25,7 +25,8 @@ export class ActiveKeys {
 
   /** Returns the offset of the key's first record that is waiting for its dead letter, or Infinity. */
   firstDeadOf(keyHash: number): number {
-    return this.#dead.firstOf(keyHash)
+    // A lookup would allocate a shard of the empty index.
+    return this.#dead.memoryBytes === 0 ? Infinity : this.#dead.firstOf(keyHash)
   }
 
   add(offset: number, keyHash: number): void {
