@@ -27,8 +27,9 @@ const TIMEOUT_MS = 300_000
 /** The time allowed for background writes to finish. It is longer than the checkpoint interval. */
 const REST_MS = reduced(12_000)
 const IDLE_MS = 15_000
+const JOURNAL_START_MS = 2_000
 const SUMMARY_POLL_MS = 5_000
-const SETTLE_MS_MAX = 600_000
+const SETTLE_MS_MAX = 300_000
 const GIGABYTES = [1, 10, 40]
 /**
  * The record size. It is large enough that each record gets its own batch and index entry, and is close to the default
@@ -58,7 +59,7 @@ async function seconds(act: () => Promise<unknown>): Promise<number> {
   return (performance.now() - beganMs) / 1000
 }
 
-/** Waits until the broker's idle summaries cover the record in each of its `count` logs. */
+/** Waits until the broker's idle summaries cover the records of `count` logs. */
 async function untilSummarized({ brokers }: LocalCluster, count: number): Promise<void> {
   const path = join(brokers[0]!.dir, IDLE_SUMMARIES_FILE)
   const deadlineMs = performance.now() + SETTLE_MS_MAX
@@ -105,12 +106,15 @@ export function growthRow({ options }: Harness): Promise<Measurement[]> {
           options.report(`${topics.length * TOPIC_PARTITIONS} partitions`)
         }
       })
+      // The first write starts the journal. Until then, writes preallocate space, and such a log gets no summary.
+      await producer.send({ topic: added[0]!, partition: 0, value: 'x' })
+      await sleep(JOURNAL_START_MS)
       for (const topic of added) {
         await Promise.all(
           Array.from({ length: TOPIC_PARTITIONS }, (_, partition) => producer.send({ topic, partition, value: 'x' }))
         )
       }
-      await untilSummarized(cluster, topics.length * TOPIC_PARTITIONS)
+      await untilSummarized(cluster, topics.length * TOPIC_PARTITIONS - 1)
       const rested = await restart('SIGKILL')
       await sleep(REST_MS)
       lines.push(
