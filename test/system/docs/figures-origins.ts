@@ -26,8 +26,5 @@ export function describeSpan(origins: readonly Origin[]): string {
   const machines = distinct(origins.map(({ machine }) => machine))
   const differing = [...(commits.length > 1 ? ['commits'] : []), ...(machines.length > 1 ? ['machines'] : [])]
   if (differing.length === 0) return 'All results come from one commit and one machine.'
-  const warning = `**These results come from different ${differing.join(' and ')}**, so compare values only within a row.`
-  return commits.some((commit) => commit.endsWith(' or earlier'))
-    ? `${warning}\nIf a run did not record its commit, "or earlier" follows the commit that published it.`
-    : warning
+  return `**These results come from different ${differing.join(' and ')}**, so compare values only within a row.`
 }

@@ -23,10 +23,6 @@ class Source {
     return run
   }
 
-  has(benchmark: string): boolean {
-    return benchmark in this.#runs
-  }
-
   value(benchmark: string, key: string): number {
     const value = this.run(benchmark).values[key]
     if (typeof value === 'number') return value
@@ -64,6 +60,7 @@ const GROWTH = {
   create: 'Create, s',
   restart: 'Clean restart, s',
   recover: 'Restart after `kill -9`, s',
+  rested: 'The same, after writes and a rest, s',
   cpu: 'Idle CPU, % of a core',
   rss: 'Broker memory, MiB'
 }
@@ -123,7 +120,6 @@ function workers(source: Source): string {
 }
 
 function recordIds(source: Source): string {
-  if (!source.has('record-ids')) return '`make bench BENCH=record-ids` measures their cost. No results are stored yet.'
   const text = (key: string) => source.text('record-ids', key)
   const ratio = (key: string) => formatRatio(source.value('record-ids', key), 'higher')
   return (

@@ -38,16 +38,10 @@ describe('published figures', () => {
     expect(() => figuresTable('memory', runs)).to.throw('groups have no value "rss"')
   })
 
-  it('gain the row of a flushing Kafka once its result is stored, but never lose an established row', () => {
+  it('never lose a row of the comparison with Kafka', () => {
     const set = readResults()
-    const without = (name: string) => set.results.filter(({ benchmark }) => benchmark !== name)
-    const before = without('rf3-fsync-default')
-    const added = before
-      .filter(({ benchmark }) => benchmark === 'rf3-default')
-      .map((result) => ({ ...result, benchmark: 'rf3-fsync-default' }))
-    expect(comparisonTables({ ...set, results: before })).not.to.contain('flush.messages=1')
-    expect(comparisonTables({ ...set, results: [...before, ...added] })).to.contain('flush.messages=1')
-    expect(() => comparisonTables({ ...set, results: without('rf3-default') })).to.throw('0 rounds of rf3-default')
+    const results = set.results.filter(({ benchmark }) => benchmark !== 'rf3-default')
+    expect(() => comparisonTables({ ...set, results })).to.throw('0 rounds of rf3-default')
   })
 
   it('mark exactly the losses', () => {

@@ -33,7 +33,7 @@ export function headlineTable(): string {
 }
 
 export function comparisonTables(set = readResults()): string {
-  const rows = publishedRows(set).map(({ benchmark, cpuKey, key, label, unit }) => {
+  const rows = PUBLISHED.map(({ benchmark, cpuKey, key, label, unit }) => {
     const result = resultOf(set, benchmark, key)
     const cpu = cpuKey === undefined ? '' : formatRatio(resultOf(set, benchmark, cpuKey))
     const values = [result.weir, result.reference].map(formatSpread)
@@ -43,12 +43,8 @@ export function comparisonTables(set = readResults()): string {
   return [summarize(set), table(head, rows), limitTable(set), describeWarmUps(set)].join('\n\n')
 }
 
-function publishedRows({ results }: ResultSet): PublishedRow[] {
-  return PUBLISHED.filter((row) => row.isNew !== true || results.some(({ benchmark }) => benchmark === row.benchmark))
-}
-
 function limitTable(set: ResultSet): string {
-  const rows = publishedRows(set).flatMap(({ benchmark, key, label, unit }) => {
+  const rows = PUBLISHED.flatMap(({ benchmark, key, label, unit }) => {
     const { limit, reference, weir } = resultOf(set, benchmark, key)
     if (limit === undefined) return []
     const shares = [weir, reference].map(({ median }) => `${Math.round((100 * median) / limit.median)} %`)
@@ -59,13 +55,12 @@ function limitTable(set: ResultSet): string {
 
 function summarize(set: ResultSet): string {
   const published = ({ benchmark, key }: PublishedRow) => resultOf(set, benchmark, key)
-  const rows = publishedRows(set)
-  const { min, max } = spread(rows.map((row) => published(row).rounds))
-  const losses = rows.filter((row) => isWorse(published(row)))
+  const { min, max } = spread(PUBLISHED.map((row) => published(row).rounds))
+  const losses = PUBLISHED.filter((row) => isWorse(published(row)))
   const names = [...new Set(losses.map(({ benchmark }) => code(benchmark)))].join(', ')
   return (
     `Medians and ranges of ${min === max ? max : `${min} to ${max}`} rounds, at ${set.code}, on ${set.machine}.\n` +
-    `Weir is worse in ${losses.length} of all ${rows.length} rows${names === '' ? '' : `: ${names}`}.`
+    `Weir is worse in ${losses.length} of all ${PUBLISHED.length} rows${names === '' ? '' : `: ${names}`}.`
   )
 }
 

@@ -260,5 +260,7 @@ export class DataLosses {
 
 /** A log can be long enough and still lack committed records, if its tail is from an earlier leader epoch. */
 function lacks({ log }: ObservedReplica, { epoch, offset }: LogPosition): boolean {
-  return log.logEndOffset < offset || (offset > log.logStartOffset && (log.epochs?.epochAt(offset - 1) ?? epoch) < epoch)
+  return (
+    log.logEndOffset < offset || (offset > log.logStartOffset && (log.epochs?.epochAt(offset - 1) ?? epoch) < epoch)
+  )
 }

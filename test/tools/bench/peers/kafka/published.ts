@@ -10,8 +10,6 @@ export interface PublishedRow {
   readonly unit: string
   /** The metric of the same run that holds the servers' CPU time per record, if there is one. */
   readonly cpuKey?: string
-  /** True if the manual omits the row until its first result is stored. */
-  readonly isNew?: true
 }
 
 function rate(label: string, benchmark: string): PublishedRow {
@@ -46,7 +44,7 @@ export const HEADLINES: readonly PublishedRow[] = [
 export const PUBLISHED: readonly PublishedRow[] = [
   ...HEADLINES,
   throughput('Produce with client defaults', 'rf3-default'),
-  { ...throughput('The same, Kafka with `flush.messages=1`', 'rf3-fsync-default'), isNew: true },
+  throughput('The same, Kafka with `flush.messages=1`', 'rf3-fsync-default'),
   throughput('Produce with a light client', 'light-produce'),
   throughput('Fetch with a light client', 'light-fetch'),
   throughput('Produce over TLS', 'tls', 'produced', 'producedCpu'),
