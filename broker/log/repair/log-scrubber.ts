@@ -68,7 +68,8 @@ export class LogScrubber {
   add(hosted: HostedLog, offset = hosted.log.localLogStartOffset): void {
     this.#logs.add(hosted)
     const endOffset = hosted.log.logEndOffset
-    if (offset === endOffset || this.#unfinished.has(hosted)) return
+    // A log whose records were all deleted still has epochs and producer state to check.
+    if (endOffset === 0 || this.#unfinished.has(hosted)) return
     this.#unfinished.set(hosted, { hosted, offset, endOffset })
     if (!this.#isBusy) this.#stepAfter(0, true)
   }
@@ -109,7 +110,7 @@ export class LogScrubber {
     if (cursor === undefined)
       return this.#stepAfter(Math.max(this.#passStartMs + scrub.intervalMs - clock.monotonicMs(), 1), false)
     this.#isReading = true
-    const bytes = await readNext(cursor)
+    const bytes = cursor.offset < cursor.endOffset ? await readNext(cursor) : 0
     if (cursor.offset >= cursor.endOffset) await cursor.hosted.log.checkpoint.scrubFiles(cursor.hosted.topicId)
     this.#isReading = false
     metrics.count('weir_log_scrubbed_bytes_total', bytes)

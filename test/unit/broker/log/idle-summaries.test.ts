@@ -1,5 +1,6 @@
 // Tests that a log which was idle before a crash is loaded without a scan, and that any other log is scanned.
 
+import { basename } from 'node:path'
 import { expect } from 'chai'
 
 import type { HostedLog } from '../../../../broker/log/hosted-log.ts'
@@ -254,6 +255,22 @@ describe('an idle log after a crash', () => {
     expect(rig.log.corruptRanges.map(({ from, to }) => [from.offset, to.offset])).to.deep.equal([[1, 2]])
     expect(await rig.outline().catch((error: unknown) => error)).to.be.instanceOf(CorruptRangeError)
   })
+
+  for (const file of [`${DIR}/leader-epoch-checkpoint`, pathOf(2, '.snapshot')]) {
+    it(`has a corrupt ${basename(file)} repaired by the scrubber after all its records were deleted`, async () => {
+      const rig = await Rig.idle()
+      rig.log.retention.deleteRecordsBefore(2)
+      await rig.wait(rig.log.retention.apply())
+      // The deleted segment's files are removed after a minute.
+      await rig.fixture.time.advance(70_000)
+      const intact = rig.disk.copyOf(file)
+      rig.disk.put(file, intact.with(-3, intact.at(-3)! ^ 0x55))
+      rig.options = { scrub: { bytesPerSecond: 2 ** 30, intervalMs: 10 ** 8 } }
+      expect((await rig.crash()).outcome).to.equal('unscanned')
+      await rig.fixture.time.advance(6_000)
+      expect(rig.disk.copyOf(file)).to.deep.equal(intact)
+    })
+  }
 
   it('is scanned if a corrupt batch was found before the crash', async () => {
     const rig = await Rig.idle()
