@@ -5,7 +5,7 @@ import { randomBytes } from 'node:crypto'
 import { BATCH_HEADER_BYTES, headerOf, writeBatchHeader } from '../../src/lib/records/batch.ts'
 import { buildBatch } from '../../src/lib/records/builder.ts'
 import { codecByName } from '../../src/lib/records/compression.ts'
-import { LENIENT_BYTES_MAX } from '../../src/lib/records/unreadable-batch.ts'
+import { LENIENT_BYTES_MAX } from '../../src/lib/records/lenient-zstd.ts'
 
 /**
  * Three records with the keys a, b and c. One bit of a Huffman stream is flipped, so that the stream does not end with

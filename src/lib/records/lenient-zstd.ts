@@ -3,9 +3,11 @@
 // a frame depends on the host, and replicas would then be compacted differently.
 
 import { nativeZstdDecoder } from './codec-libraries.ts'
-import { scratchBuffer } from './scratch/scratch-buffer.ts'
-import { LENIENT_BYTES_MAX } from './unreadable-batch.ts'
+import { SCRATCH_BYTES, scratchBuffer } from './scratch/scratch-buffer.ts'
 import { zstdFrames } from './zstd-frame.ts'
+
+/** A batch that may expand to more than this is always validated with the decoder that the readers use. */
+export const LENIENT_BYTES_MAX = SCRATCH_BYTES
 
 /**
  * Returns a view of the scratch buffer, or undefined if the WebAssembly decoder must decide. Throws Error if the frame

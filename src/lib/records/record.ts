@@ -9,7 +9,7 @@ import { decodeHeaderKey } from './header-key.ts'
 import { RecordCursor } from './record-cursor.ts'
 import type { RecordHeader } from './record-writer.ts'
 import { addTimes, clampTime, type ExactTime } from './timestamp.ts'
-import { findRecordDefect, LENIENT_BYTES_MAX, UnreadableBatchError } from './unreadable-batch.ts'
+import { findRecordDefect, UnreadableBatchError } from './unreadable-batch.ts'
 import { CorruptFrameError } from './zstd-decoder.ts'
 
 export interface StoredRecord {
@@ -237,8 +237,7 @@ export function cursorOver(bytes: Uint8Array, at: number, maxBytes = STORED_BATC
     if (error instanceof CorruptFrameError) throw corruptZstd(bytes, at, error.message)
     throw corruptBatch(at, `${codec.name}: ${(error as Error).message}`, error)
   }
-  const mayBeUnchecked = codec.name === 'zstd' && records.length <= LENIENT_BYTES_MAX
-  const defect = mayBeUnchecked ? findRecordDefect(bytes, at, records) : undefined
+  const defect = codec.name === 'zstd' ? findRecordDefect(bytes, at, records) : undefined
   if (defect !== undefined) throw corruptZstd(bytes, at, defect)
   return new RecordCursor(records, 0, records.length)
 }

@@ -5,11 +5,7 @@
 import { fault, WeirError } from '../base/error-code.ts'
 import { baseOffset, lastOffset, lastOffsetDelta, recordCount } from './batch.ts'
 import { RecordCursor } from './record-cursor.ts'
-import { SCRATCH_BYTES } from './scratch/scratch-buffer.ts'
 import { walkSimpleRecord } from './simple-record.ts'
-
-/** A batch that may expand to more than this is always validated with the decoder that the readers use. */
-export const LENIENT_BYTES_MAX = SCRATCH_BYTES
 
 export class UnreadableBatchError extends WeirError {
   readonly firstOffset: number

@@ -10,7 +10,7 @@ import type { EmscriptenModule } from './zstd-package.ts'
 /** The result for zstd's "destination buffer is too small" error. */
 const TOO_SMALL = -70
 
-/** The content of a frame is corrupt. Unlike a lack of memory, this happens on every host and at every attempt. */
+/** A frame is corrupt. Unlike a lack of memory, this happens on every host and at every attempt. */
 export class CorruptFrameError extends Error {}
 
 export class ZstdDecoder {

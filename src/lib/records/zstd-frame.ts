@@ -1,6 +1,8 @@
 // Splits zstd data into frames. Also computes an upper bound on the decompressed size of each frame, using only the
 // frame and block headers.
 
+import { CorruptFrameError } from './zstd-decoder.ts'
+
 const MAGIC = 0xfd2fb528
 const SKIPPABLE_MAGIC = 0x184d2a50
 const MAX_BLOCK_BYTES = 128 * 1024
@@ -8,6 +10,7 @@ const MAX_BLOCK_BYTES = 128 * 1024
 const JAVA_WINDOW_BYTES = 128 * 2 ** 20
 const SINGLE_SEGMENT_BIT = 0x20
 const CHECKSUM_BIT = 0x04
+const NO_DICTIONARY = 0
 const RAW_BLOCK = 0
 const RUN_BLOCK = 1
 const COMPRESSED_BLOCK = 2
@@ -23,8 +26,8 @@ export interface ZstdFrame {
 }
 
 /**
- * Returns the frames in `bytes`, excluding skippable frames. Throws Error if a frame is malformed or, with `forJava`,
- * if Kafka's Java clients could not read it.
+ * Returns the frames in `bytes`, excluding skippable frames. Throws CorruptFrameError if a frame is malformed or needs
+ * a dictionary. With `forJava`, throws Error if Kafka's Java clients could not read it.
  */
 export function zstdFrames(bytes: Uint8Array, forJava = false): ZstdFrame[] {
   const frames: ZstdFrame[] = []
@@ -37,18 +40,17 @@ export function zstdFrames(bytes: Uint8Array, forJava = false): ZstdFrame[] {
       at = frame.to
     } else if ((magic & 0xfffffff0) === SKIPPABLE_MAGIC) {
       at += 8 + littleEndian(bytes, at + 4, 4)
-      if (at > bytes.length) throw new Error('a skippable zstd frame extends past the end of the data')
+      if (at > bytes.length) throw new CorruptFrameError('a skippable zstd frame extends past the end of the data')
     } else {
-      throw new Error('the data is not a zstd frame')
+      throw new CorruptFrameError('the data is not a zstd frame')
     }
   }
-  if (frames.length === 0) throw new Error('the data contains no zstd frame')
+  if (frames.length === 0) throw new CorruptFrameError('the data contains no zstd frame')
   return frames
 }
 
 function frameAt(bytes: Uint8Array, from: number, forJava: boolean): ZstdFrame {
   const descriptor = littleEndian(bytes, from + 4, 1)
-  if ((descriptor & 0x03) !== 0) throw new Error('zstd frames that require a dictionary are not supported')
   const singleSegment = (descriptor & SINGLE_SEGMENT_BIT) !== 0
   let at = from + 5
   let maxBlock = MAX_BLOCK_BYTES
@@ -62,16 +64,23 @@ function frameAt(bytes: Uint8Array, from: number, forJava: boolean): ZstdFrame {
     maxBlock = Math.min(maxBlock, window)
     at++
   }
+  const dictionaryIdBytes = [0, 1, 2, 4][descriptor & 0x03]!
+  if (littleEndian(bytes, at, dictionaryIdBytes) !== NO_DICTIONARY) {
+    throw new CorruptFrameError('zstd frames that require a dictionary are not supported')
+  }
+  at += dictionaryIdBytes
   const sizeBytes = [singleSegment ? 1 : 0, 2, 4, 8][descriptor >> 6]!
   const claimed = littleEndian(bytes, at, sizeBytes) + (sizeBytes === 2 ? 256 : 0)
   at += sizeBytes
   if (singleSegment) maxBlock = Math.min(maxBlock, claimed)
   const blocks = blocksFrom(bytes, at, maxBlock)
   const to = blocks.to + ((descriptor & CHECKSUM_BIT) === 0 ? 0 : 4)
-  if (to > bytes.length) throw new Error('a zstd frame extends past the end of the data')
+  if (to > bytes.length) throw new CorruptFrameError('a zstd frame extends past the end of the data')
   if (sizeBytes === 0) return { from, to, maxContentBytes: blocks.maxContentBytes, exact: false }
   if (claimed > blocks.maxContentBytes) {
-    throw new Error(`zstd frame declares ${claimed} bytes, but its blocks hold at most ${blocks.maxContentBytes}`)
+    throw new CorruptFrameError(
+      `zstd frame declares ${claimed} bytes, but its blocks hold at most ${blocks.maxContentBytes}`
+    )
   }
   return { from, to, maxContentBytes: claimed, exact: true }
 }
@@ -91,16 +100,16 @@ function blocksFrom(bytes: Uint8Array, from: number, maxBlock: number): { to: nu
     at += 3
     if (type === RAW_BLOCK || type === RUN_BLOCK) maxContentBytes += size
     else if (type === COMPRESSED_BLOCK) maxContentBytes += maxBlock
-    else throw new Error('a zstd block has a reserved block type')
+    else throw new CorruptFrameError('a zstd block has a reserved block type')
     at += type === RUN_BLOCK ? 1 : size
-    if (at > bytes.length) throw new Error('a zstd block extends past the end of the data')
+    if (at > bytes.length) throw new CorruptFrameError('a zstd block extends past the end of the data')
     if ((header & 1) === 1) return { to: at, maxContentBytes }
   }
 }
 
 /** Reads a little-endian unsigned integer of 0 to 8 bytes. Values above 2^53 lose precision in their last digits. */
 function littleEndian(bytes: Uint8Array, at: number, length: number): number {
-  if (at + length > bytes.length) throw new Error('the zstd frame is truncated')
+  if (at + length > bytes.length) throw new CorruptFrameError('the zstd frame is truncated')
   let value = 0
   for (let index = length - 1; index >= 0; index--) value = value * 256 + bytes[at + index]!
   return value

@@ -9,6 +9,7 @@ import { BATCH_HEADER_BYTES } from '../../../../../src/lib/records/batch.ts'
 import { buildBatch } from '../../../../../src/lib/records/builder.ts'
 import { codecByName } from '../../../../../src/lib/records/compression.ts'
 import { filterBatch } from '../../../../../src/lib/records/filter-batch.ts'
+import { LENIENT_BYTES_MAX } from '../../../../../src/lib/records/lenient-zstd.ts'
 import {
   catchUnreadable,
   isUnreadable,
@@ -26,16 +27,28 @@ const RECORD_BYTES = 8
 const OFFSET_DELTA_AT = 3
 
 /** Returns a batch whose frame is valid, and whose last record has `byte` at position `at`. */
-function withLastRecordByte(at: number, byte: number): Uint8Array {
-  const records = buildBatch([record(), record(), record()]).slice(BATCH_HEADER_BYTES)
-  records[2 * RECORD_BYTES + at] = byte
+function withLastRecordByte(at: number, byte: number, firstValueBytes = 1): Uint8Array {
+  const first = { ...record(), value: new Uint8Array(firstValueBytes) }
+  const records = buildBatch([first, record(), record()]).slice(BATCH_HEADER_BYTES)
+  records[records.length - RECORD_BYTES + at] = byte
   return unreadableBatch({ frame: zstd.compress(records) })
+}
+
+/** Returns a batch of three valid records in one uncompressed block. `header` follows the frame's magic number. */
+function withFrameHeader(header: string): Uint8Array {
+  const records = buildBatch([record(), record(), record()]).slice(BATCH_HEADER_BYTES)
+  const lastBlockHeader = Uint8Array.of((records.length << 3) | 1, 0, 0)
+  return unreadableBatch({ frame: concat([Buffer.from(`28b52ffd${header}`, 'hex'), lastBlockHeader, records]) })
 }
 
 describe('an unreadable batch', () => {
   const unreadable = {
     'a frame that only native decoders accept': unreadableBatch(),
     'a wrong record length': withLastRecordByte(0, 40),
+    'a wrong record length after a large value': withLastRecordByte(0, 40, 2 * LENIENT_BYTES_MAX),
+    'a content size larger than its blocks': withFrameHeader('8058400d0300'),
+    'a frame that needs a dictionary': withFrameHeader('015807'),
+    'a truncated frame': unreadableBatch({ frame: zstd.compress(new Uint8Array(9)).subarray(0, -1) }),
     'a repeated offset': withLastRecordByte(OFFSET_DELTA_AT, 2),
     'an offset after the end of the batch': withLastRecordByte(OFFSET_DELTA_AT, 6)
   }
@@ -45,6 +58,12 @@ describe('an unreadable batch', () => {
       expect(isUnreadable(bytes)).to.equal(true)
     })
   }
+
+  it('is not a frame with the dictionary id 0, which stands for no dictionary', () => {
+    for (const header of ['015800', '02580000', '035800000000', '210018']) {
+      expect([...recordsIn(withFrameHeader(header))], header).to.have.lengthOf(3)
+    }
+  })
 
   it('is not a valid or compacted batch', () => {
     expect(isUnreadable(withLastRecordByte(OFFSET_DELTA_AT, 4))).to.equal(false)
