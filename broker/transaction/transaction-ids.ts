@@ -30,8 +30,6 @@ const PARTITION_BYTES = 60
 export interface TransactionEntry {
   readonly id: string
   state: TransactionState
-  /** The producer epoch before the last bump. It is still accepted in a retry of the request that caused the bump. */
-  previousEpoch: number
   timer: Timer | undefined
   /** The monotonic time at which the open transaction times out. */
   deadlineMs?: number | undefined
@@ -98,7 +96,6 @@ export class TransactionIds implements LimitedShard {
         state,
         bytes,
         requestedMs: -Infinity,
-        previousEpoch: -1,
         timer: undefined,
         completionWaiters: []
       }

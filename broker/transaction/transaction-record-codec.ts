@@ -32,6 +32,7 @@ const VALUE = {
   transactionLastUpdateTimestampMs: int64,
   transactionStartTimestampMs: int64,
   clientTransactionVersion: int16.from(1).tagged(2),
+  lastProducerEpoch: int16.from(1).tagged(4),
   provisionalSinceMs: int64.from(1).tagged(WEIR_TAG)
 }
 
@@ -62,6 +63,7 @@ export const transactionCodec: RecordCodec<TransactionRecord> = {
       value: {
         producerId: fields.producerId,
         producerEpoch: fields.producerEpoch,
+        ...(fields.lastProducerEpoch !== undefined && { previousEpoch: fields.lastProducerEpoch }),
         previousProducerId: fields.previousProducerId ?? -1,
         nextProducerId: fields.nextProducerId ?? -1,
         timeoutMs: fields.transactionTimeoutMs,
@@ -108,6 +110,7 @@ function fieldsOf(state: TransactionState): Readonly<Record<string, unknown>> {
     transactionLastUpdateTimestampMs: state.lastUpdateMs,
     transactionStartTimestampMs: state.startMs,
     clientTransactionVersion: state.bumpsEpoch ? EPOCH_BUMP_VERSION : undefined,
+    lastProducerEpoch: state.previousEpoch,
     provisionalSinceMs: state.provisionalSinceMs
   }
 }

@@ -23,6 +23,8 @@ export type JoinedEpochs = ReadonlyMap<string, ReadonlyMap<number, number>>
 export interface TransactionState {
   readonly producerId: number
   readonly producerEpoch: number
+  /** The epoch before the last bump, with which the producer may still initialize again. A new instance unsets it. */
+  readonly previousEpoch?: number | undefined
   /** The previous producer id, which ran out of epochs and was replaced by `producerId`. */
   readonly previousProducerId: number
   /** The producer id that will replace `producerId` when the transaction completes. */

@@ -260,7 +260,6 @@ export class TransactionShard implements Shard<TransactionRecord> {
     const write = this.#context.write([{ transactionalId: id, value: state }])
     if (write.isAppended) {
       if (state.status === 'Ongoing' && before.status !== 'Ongoing') transaction.beganAt = this.#context.image().offset
-      if (state.producerEpoch !== before.producerEpoch) transaction.previousEpoch = before.producerEpoch
       this.#onStateChanged(transaction)
     }
     return write
@@ -322,7 +321,8 @@ export class TransactionShard implements Shard<TransactionRecord> {
           ? this.#context.readBarrier()
           : this.#save(transaction, {
               ...prepareIncrementEpoch(state, timeoutMs, this.#context.clock.wallMs(), undefined, true),
-              producerEpoch: state.producerEpoch
+              producerEpoch: state.producerEpoch,
+              previousEpoch: state.previousEpoch
             }).replication,
         transaction
       )
@@ -335,8 +335,6 @@ export class TransactionShard implements Shard<TransactionRecord> {
       transaction,
       prepareIncrementEpoch(state, timeoutMs, this.#context.clock.wallMs(), newId.value, expected !== undefined)
     )
-    // A new instance fences all earlier ones, so the previous epoch is no longer accepted.
-    if (expected === undefined) transaction.previousEpoch = -1
     return this.#producerAfter(replication, transaction)
   }
 
@@ -515,12 +513,9 @@ export function unknownId(id: string): Fault {
 }
 
 /** Returns true if `expected` is undefined, or is the current or the immediately preceding producer id and epoch. */
-function isExpectedProducer(
-  { previousEpoch, state }: TransactionEntry,
-  expected: ProducerIdAndEpoch | undefined
-): boolean {
+function isExpectedProducer({ state }: TransactionEntry, expected: ProducerIdAndEpoch | undefined): boolean {
   if (expected === undefined) return true
   const { producerEpoch, producerId } = expected
   if (producerId !== state.producerId) return producerId === state.previousProducerId
-  return producerEpoch === state.producerEpoch || producerEpoch === previousEpoch
+  return producerEpoch === state.producerEpoch || producerEpoch === state.previousEpoch
 }

@@ -62,6 +62,10 @@ export function hasUsableEpoch({ producerEpoch }: TransactionState): boolean {
   return producerEpoch <= EPOCH_MAX
 }
 
+function bumpedEpoch({ producerEpoch }: TransactionState): Pick<TransactionState, 'producerEpoch' | 'previousEpoch'> {
+  return { producerEpoch: producerEpoch + 1, previousEpoch: producerEpoch }
+}
+
 /**
  * Returns the state with the next epoch, or with producer id `newId` and epoch 0 if the epochs are exhausted.
  * `isSameInstance` is false for a new producer instance, which fences all earlier ones.
@@ -79,6 +83,7 @@ export function prepareIncrementEpoch(
   return {
     ...state,
     ...producer,
+    previousEpoch: isSameInstance ? state.producerEpoch : undefined,
     previousProducerId: isSameInstance ? previousId : -1,
     nextProducerId: -1,
     timeoutMs,
@@ -132,7 +137,7 @@ export function prepareFenceAndAbort(state: TransactionState, nowMs: number): Tr
   return {
     ...state,
     status: 'PrepareAbort',
-    producerEpoch: state.producerEpoch + 1,
+    ...bumpedEpoch(state),
     bumpsEpoch: true,
     lastUpdateMs: nowMs
   }
@@ -174,7 +179,7 @@ export function prepareEndTxn(
     ? (['PrepareCommit', 'CompleteCommit'] as const)
     : (['PrepareAbort', 'CompleteAbort'] as const)
   if (state.status === 'Ongoing') {
-    const next = bumpsEpoch ? { producerEpoch: state.producerEpoch + 1, nextProducerId: nextId ?? -1 } : {}
+    const next = bumpsEpoch ? { ...bumpedEpoch(state), nextProducerId: nextId ?? -1 } : {}
     return ok({ ...state, ...next, status: prepared, bumpsEpoch, lastUpdateMs: nowMs })
   }
   if (state.status === prepared) return errFrom(checkNotCompleting(state)!)

@@ -135,6 +135,52 @@ describe('a producer whose latest state precedes padding', () => {
   }
 })
 
+describe('a producer with the previous epoch, after a failover', () => {
+  async function begin() {
+    const { openLog, time } = elected()
+    const shard = openLog()
+    const producer = valueOf(await shard.initialize(ID, TIMEOUT_MS, undefined))
+    await shard.addPartitions(ID, producer, [PARTITION])
+    return { producer, shard, time }
+  }
+
+  async function successorOf(shard: TransactionShard): Promise<TransactionShard> {
+    const { lead, loaded, time } = elected()
+    const record = transactionCodec.encode({ transactionalId: ID, value: shard.describe(ID)! })
+    lead(buildBatch([{ ...record, headers: [], timestamp: 0 }]), 1)
+    await time.advance(100)
+    return loaded()
+  }
+
+  it('can retry the initialization that aborted its transaction', async () => {
+    const { producer, shard } = await begin()
+    const missed = valueOf(await shard.initialize(ID, TIMEOUT_MS, producer))
+    const successor = await successorOf(shard)
+    expect(valueOf(await successor.initialize(ID, TIMEOUT_MS, producer))).to.deep.equal(missed)
+  })
+
+  it('can initialize again after its transaction has timed out', async () => {
+    const { producer, shard, time } = await begin()
+    await time.advance(2 * TIMEOUT_MS)
+    const successor = await successorOf(shard)
+    expect(valueOf(await successor.initialize(ID, TIMEOUT_MS, producer))).to.deep.equal({
+      ...producer,
+      producerEpoch: 1
+    })
+  })
+
+  it('stays fenced by a new instance, as do all earlier epochs', async () => {
+    const { producer, shard } = await begin()
+    const current = valueOf(await shard.initialize(ID, TIMEOUT_MS, undefined))
+    const successor = await successorOf(shard)
+    expect(current.producerEpoch).to.equal(2)
+    for (const producerEpoch of [0, 1]) {
+      const result = await successor.initialize(ID, TIMEOUT_MS, { ...producer, producerEpoch })
+      expect(!result.ok && errorName(result.fault.code)).to.equal('PRODUCER_FENCED')
+    }
+  })
+})
+
 describe('an abort whose first append fails', () => {
   it('does not let the timeout of its transaction abort the next one', async () => {
     let isWritable = true

@@ -107,7 +107,7 @@ describe('transaction state transitions', () => {
       ['CompleteAbort', 'INVALID_TXN_STATE', 'unchanged']
     ])
 
-    const bumped = { producerEpoch: 4, bumpsEpoch: true }
+    const bumped = { producerEpoch: 4, previousEpoch: 3, bumpsEpoch: true }
     const emptyAbort = { ...bumped, status: 'CompleteAbort', startMs: NOW_MS } as const
     describeTable('with KIP-890', {}, {}, [
       ['Empty', 'INVALID_TXN_STATE', emptyAbort],
@@ -139,14 +139,14 @@ describe('transaction state transitions', () => {
     ])
 
     const last = { producerEpoch: LAST_EPOCH }
-    const exhausted = { producerEpoch: LAST_EPOCH + 1, bumpsEpoch: true }
+    const exhausted = { producerEpoch: LAST_EPOCH + 1, previousEpoch: LAST_EPOCH, bumpsEpoch: true }
     const rotated = { producerId: NEW_ID, producerEpoch: 0, previousProducerId: 7, bumpsEpoch: true }
     describeTable(
       'in the last epoch',
       last,
       last,
       [
-        ['Empty', 'INVALID_TXN_STATE', { ...emptyAbort, ...rotated }],
+        ['Empty', 'INVALID_TXN_STATE', { ...emptyAbort, ...rotated, previousEpoch: LAST_EPOCH }],
         [
           'Ongoing',
           { ...exhausted, status: 'PrepareCommit', nextProducerId: NEW_ID },
@@ -159,7 +159,7 @@ describe('transaction state transitions', () => {
       'after a timeout in the last epoch',
       exhausted,
       last,
-      [['CompleteAbort', 'INVALID_TXN_STATE', { ...emptyAbort, ...rotated }]],
+      [['CompleteAbort', 'INVALID_TXN_STATE', { ...emptyAbort, ...rotated, previousEpoch: LAST_EPOCH + 1 }]],
       NEW_ID
     )
     describeTable('retried after the producer id has changed', rotated, last, [
@@ -170,7 +170,7 @@ describe('transaction state transitions', () => {
   describe('transitions that cannot fail', () => {
     const reset = { status: 'Empty', timeoutMs: 5, bumpsEpoch: false } as const
     const rotated = { producerId: NEW_ID, producerEpoch: 0 }
-    const completed = stateIn('CompleteCommit', { previousProducerId: 6, bumpsEpoch: true })
+    const completed = stateIn('CompleteCommit', { previousEpoch: 2, previousProducerId: 6, bumpsEpoch: true })
     const increment = (newId: number | undefined, isSameInstance: boolean) => (state: TransactionState) =>
       prepareIncrementEpoch(state, 5, NOW_MS, newId, isSameInstance)
     const complete = (state: TransactionState) => prepareComplete(state, NOW_MS)
@@ -184,31 +184,31 @@ describe('transaction state transitions', () => {
         'prepareIncrementEpoch keeps the previous id for the same instance',
         completed,
         increment(undefined, true),
-        { ...reset, producerEpoch: 4 }
+        { ...reset, producerEpoch: 4, previousEpoch: 3 }
       ],
       [
         'prepareIncrementEpoch clears the previous id for a new instance',
         completed,
         increment(undefined, false),
-        { ...reset, producerEpoch: 4, previousProducerId: -1 }
+        { ...reset, producerEpoch: 4, previousEpoch: undefined, previousProducerId: -1 }
       ],
       [
         'prepareIncrementEpoch records the replaced id for the same instance',
         completed,
         increment(NEW_ID, true),
-        { ...reset, ...rotated, previousProducerId: 7 }
+        { ...reset, ...rotated, previousEpoch: 3, previousProducerId: 7 }
       ],
       [
         'prepareIncrementEpoch drops the replaced id for a new instance',
         completed,
         increment(NEW_ID, false),
-        { ...reset, ...rotated, previousProducerId: -1 }
+        { ...reset, ...rotated, previousEpoch: undefined, previousProducerId: -1 }
       ],
       [
         'prepareFenceAndAbort bumps the epoch',
         stateIn('Ongoing'),
         (state) => prepareFenceAndAbort(state, NOW_MS),
-        { status: 'PrepareAbort', producerEpoch: 4, bumpsEpoch: true }
+        { status: 'PrepareAbort', producerEpoch: 4, previousEpoch: 3, bumpsEpoch: true }
       ],
       [
         'prepareComplete clears the partitions',
