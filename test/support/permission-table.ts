@@ -92,6 +92,12 @@ export const CONDITIONAL_PERMISSIONS: readonly ConditionalPermission[] = [
     checkedIn: 'config-service'
   },
   {
+    requests: ['Queues/Work'],
+    condition: "An option, such as `rateLimit`, changes one of the queue's settings",
+    actions: ['alterGroupConfigs'],
+    checkedIn: 'work/worker-settings'
+  },
+  {
     requests: ['Mirrors/CreateMirror', 'Mirrors/UpdateMirror'],
     condition: 'It has `--schema-registry` or `--no-schema-registry`. The permissions must cover `subject:*`',
     actions: ['alterRegistry', 'readSubject', 'writeSubject', 'deleteSubject', 'alterSubjectConfigs'],
