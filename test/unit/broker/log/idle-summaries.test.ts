@@ -264,7 +264,7 @@ describe('an idle log after a crash', () => {
       // The deleted segment's files are removed after a minute.
       await rig.fixture.time.advance(70_000)
       const intact = rig.disk.copyOf(file)
-      rig.disk.put(file, intact.with(-3, intact.at(-3)! ^ 0x55))
+      rig.disk.put(file, intact.with(intact.length - 3, intact.at(-3)! ^ 0x55))
       rig.options = { scrub: { bytesPerSecond: 2 ** 30, intervalMs: 10 ** 8 } }
       expect((await rig.crash()).outcome).to.equal('unscanned')
       await rig.fixture.time.advance(6_000)
