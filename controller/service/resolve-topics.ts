@@ -5,7 +5,7 @@ import { findTopic, visibleTopics } from '../../src/lib/access/visible-topics.ts
 import { valueOf } from '../../src/lib/base/error-code.ts'
 import type { Principal } from '../../src/lib/base/principal.ts'
 import type { MetadataImage, TopicImage } from '../../src/lib/metadata/image.ts'
-import { checkRepeatedTopics } from '../../src/lib/metadata/repeated-names.ts'
+import { repeatedTopicChecker } from '../../src/lib/metadata/repeated-names.ts'
 
 /**
  * Returns the named topics, or all topics that `principal` may describe if `names` is empty. Throws if a named topic
@@ -18,6 +18,10 @@ export function resolveTopics(
   names: readonly string[]
 ): readonly TopicImage[] {
   if (names.length === 0) return visibleTopics(access, principal, image)
-  checkRepeatedTopics(image, names)
-  return names.map((name) => valueOf(findTopic(access, principal, image, name)))
+  // One pass stops at the first unknown name, so the work is bounded by the existing topics and not by the request.
+  const checkRepeated = repeatedTopicChecker(image)
+  return names.map((name) => {
+    checkRepeated(name)
+    return valueOf(findTopic(access, principal, image, name))
+  })
 }
