@@ -3,7 +3,7 @@
 import protobuf from 'protobufjs'
 
 import { isError } from '../base/realms.ts'
-import type { Steps } from '../ports.ts'
+import type { Method, Steps } from '../ports.ts'
 import type { WithEncodedRecords } from './record-encoder.ts'
 import { RECORDS_FIELD } from './record-fields.ts'
 import { CONVERSION, decodeStepwise, isRecordList, type DecodeLimits } from './stepwise-decoder.ts'
@@ -58,6 +58,21 @@ export interface CodecOptions {
 }
 
 const received = new WeakMap<object, Uint8Array>()
+
+/**
+ * Returns a copy of a request to forward, with another request id. A large request is still not encoded again: the id
+ * follows its original bytes, and the last value of a protobuf field wins.
+ */
+export function withRequestId<Req extends { readonly requestId?: string }>(
+  method: Method<Req, unknown>,
+  request: Req,
+  requestId: string
+): Req {
+  const copy = { ...request, requestId }
+  const bytes = received.get(request)
+  if (bytes !== undefined) received.set(copy, Buffer.concat([bytes, method.encodeRequest({ requestId } as Req)]))
+  return copy
+}
 
 export function codecOf(type: protobuf.Type, { clamps = false, isForwarded = false }: CodecOptions = {}): Codec {
   const checkEnums = enumCheck(type)
