@@ -180,6 +180,22 @@ export function longKeyConversations({ messages }: Protocol, identity: ClientIde
   })
 }
 
+/** Returns one conversation for each list, with as many distinct items as a request may have. */
+export function longListConversations({ elementsMax, messages }: Protocol): FuzzConversation[] {
+  const change = { to: 'list', count: elementsMax, vary: 0 } as const
+  return messages.flatMap(({ name, versions }) =>
+    fieldsByPath(versions.at(-1)!)
+      .filter(([, field]) => field.repeated === true && field.isShared !== true && !isAddress(field))
+      .map(
+        ([path]): FuzzConversation => ({
+          identity: 'open',
+          opening: [],
+          steps: [{ ...validStep(name), edits: [{ path, change }] }]
+        })
+      )
+  )
+}
+
 function steps({ name, versions }: FuzzMessage, changes: FieldChanges): fc.Arbitrary<FuzzStep> {
   return fc.oneof(
     ...versions.toReversed().map((fields, age) => {

@@ -2,18 +2,25 @@
 // docs/internals/contributing.md.
 //
 // Variables, with defaults in parentheses: LISTENER=a,b (all), DURATION=seconds per listener (60) or
-// RUNS=conversations, SEED=first seed (1), SIZES=small, SHRINK=seconds per finding (20), LONG_KEYS=1, FORMAT=json.
+// RUNS=conversations, SEED=first seed (1), SIZES=small, SHRINK=seconds per finding (20), LONG_KEYS=1,
+// LONG_LISTS=1, FORMAT=json.
 
 import { startProgress } from '../../../src/cli/output/progress-bar.ts'
 import { fuzzBucket } from './bucket-objects.ts'
-import { longKeyConversations } from './conversation.ts'
+import { longKeyConversations, longListConversations, type FuzzConversation } from './conversation.ts'
 import { Fuzzer, type FuzzFinding, type ListenerReport } from './fuzzer.ts'
 import { LISTENERS, type FuzzListener } from './listeners.ts'
 import { fuzzSource } from './source-responses.ts'
 
 /** LISTENER also selects the responses of a mirror's source, and the objects in a bucket. */
 const IN_PROCESS = { source: fuzzSource, bucket: fuzzBucket }
-const useLongKeys = process.env.LONG_KEYS === '1'
+/** Each variable replaces the random conversations with a fixed list, in which a seed is an index. */
+const SWEEPS: Readonly<Record<string, (listener: FuzzListener) => FuzzConversation[]>> = {
+  LONG_KEYS: ({ identities, protocol }) =>
+    [...new Set(identities)].flatMap((one) => longKeyConversations(protocol, one)),
+  LONG_LISTS: ({ protocol }) => longListConversations(protocol)
+}
+const sweep = Object.keys(SWEEPS).find((name) => process.env[name] === '1')
 
 function setting(name: string, byDefault: number): number {
   if (process.env[name] === undefined) return byDefault
@@ -31,10 +38,8 @@ function selectedNames(): readonly string[] {
 }
 
 async function fuzz(fuzzer: Fuzzer, listener: FuzzListener): Promise<void> {
-  const fixed = useLongKeys
-    ? [...new Set(listener.identities)].flatMap((identity) => longKeyConversations(listener.protocol, identity))
-    : undefined
-  const first = setting('SEED', useLongKeys ? 0 : 1)
+  const fixed = sweep === undefined ? undefined : SWEEPS[sweep]!(listener)
+  const first = setting('SEED', fixed === undefined ? 1 : 0)
   const runs = Math.min(setting('RUNS', Infinity), (fixed?.length ?? Infinity) - first)
   const seconds = setting('DURATION', runs === Infinity ? 60 : Infinity)
   const startMs = performance.now()
@@ -61,7 +66,7 @@ async function fuzz(fuzzer: Fuzzer, listener: FuzzListener): Promise<void> {
 }
 
 function describeFinding({ conversation, detail, listener, property, seed }: FuzzFinding): string {
-  const command = `make fuzz LISTENER=${listener} SEED=${seed} RUNS=1${useLongKeys ? ' LONG_KEYS=1' : ''}`
+  const command = `make fuzz LISTENER=${listener} SEED=${seed} RUNS=1${sweep === undefined ? '' : ` ${sweep}=1`}`
   return [`FAILED ${property}: ${detail}`, command, ...conversation].join('\n  ')
 }
 
@@ -97,7 +102,7 @@ async function main(): Promise<void> {
   }
   const reports = [...fuzzer.reports]
   for (const [name, run] of Object.entries(IN_PROCESS)) {
-    if (!names.includes(name) || useLongKeys) continue
+    if (!names.includes(name) || sweep !== undefined) continue
     const runs = setting('RUNS', Infinity)
     const report = await run(setting('SEED', 1), runs, setting('DURATION', runs === Infinity ? 60 : Infinity))
     for (const finding of report.findings) console.error(describeFinding(finding))
