@@ -114,10 +114,10 @@ export function codecOf(type: protobuf.Type, { clamps = false, isForwarded = fal
     encodeInSteps: (message, hasLargeItems) => {
       if (isForwarded && received.has(message as object)) return undefined
       const atOnce = hasLargeItems ? 1 : isForwarded ? FORWARDED_ITEMS_AT_ONCE : STEP_ITEMS
-      const list = lists.find(
+      const long = lists.filter(
         (name) => (((message as MessageFields)[name] as RepeatedField | undefined)?.length ?? 0) > atOnce
       )
-      return list === undefined ? undefined : encodeInSlices(encode, message as MessageFields, list)
+      return long.length === 0 ? undefined : encodeInSlices(encode, message as MessageFields, long)
     },
     decodeInSteps: (bytes, limits) => (bytes.length <= STEP_BYTES ? undefined : decodeInSteps(bytes, limits)),
     decodeIndexed: (bytes, limits) => decodeInSteps(bytes, limits, true)
@@ -154,15 +154,17 @@ function malformed(type: protobuf.Type, error: unknown): RangeError {
   return new RangeError(`${type.name}: ${isError(error) ? error.message : String(error)}`, { cause: error })
 }
 
-/** Encodes a list in slices. This works because protobuf merges concatenated messages and appends their lists. */
-function* encodeInSlices(encode: Codec['encode'], message: MessageFields, list: string): Steps<Uint8Array> {
-  const items = message[list] as RepeatedField
-  const parts = [encode({ ...message, [list]: [] })]
-  for (let from = 0, count = 1; from < items.length;) {
-    yield
-    const part = encode({ [list]: items.slice(from, (from += count)) })
-    parts.push(part)
-    count = Math.min(Math.ceil((count * STEP_ENCODED_BYTES) / part.length), STEP_ITEMS)
+/** Encodes lists in slices. This works because protobuf merges concatenated messages and appends their lists. */
+function* encodeInSlices(encode: Codec['encode'], message: MessageFields, lists: readonly string[]): Steps<Uint8Array> {
+  const parts = [encode({ ...message, ...Object.fromEntries(lists.map((list) => [list, []])) })]
+  for (const list of lists) {
+    const items = message[list] as RepeatedField
+    for (let from = 0, count = 1; from < items.length;) {
+      yield
+      const part = encode({ [list]: items.slice(from, (from += count)) })
+      parts.push(part)
+      count = Math.min(Math.ceil((count * STEP_ENCODED_BYTES) / part.length), STEP_ITEMS)
+    }
   }
   const joined = Buffer.allocUnsafe(parts.reduce((sum, { length }) => sum + length, 0))
   let at = 0

@@ -76,6 +76,16 @@ describe('large gRPC messages', () => {
     expect(deleteGroups.decodeResponse(runSteps(steps))).to.deep.equal(response)
   })
 
+  it('are encoded in steps also if a shorter list precedes the long one', () => {
+    const brokers = [1, 2].map((id) => ({ id, address: `broker:${id}`, rack: '', fenced: false }))
+    const topic = { status: null, name: 't', topicId: '', partitions: [], internal: false }
+    const topics = Array.from({ length: 20_000 }, () => topic)
+    const response = { clusterId: 'c', metadataOffset: 1, controllerId: 1, brokers, topics }
+    const steps = getMetadata.inSteps!.encodeResponse(response, true)!
+    for (let step = 0; step < 20; step++) expect(steps.next().done).to.equal(false)
+    expect(getMetadata.decodeResponse(runSteps(steps))).to.deep.equal(response)
+  })
+
   it('are rejected if a request has a string of more than 4 MiB', () => {
     const decode = (bytes: number) =>
       getMetadata.decodeRequest(getMetadata.encodeRequest({ topics: ['t'.repeat(bytes)] }))
