@@ -22,7 +22,7 @@ import { ConsumerGroup, type ConsumerGroupDependencies } from './consumer/consum
 import { heartbeat } from './consumer/consumer-heartbeats.ts'
 import type { ConsumerRecord } from './consumer/consumer-state.ts'
 import type { Group } from './group.ts'
-import { isLargeSubscription, type GroupLimits } from './group-sizes.ts'
+import { checkSubscriptionFits, isLargeSubscription, type GroupLimits } from './group-sizes.ts'
 import { allowsDowngrade, classicRecordOf, upgradeRecords } from './migration.ts'
 import type { ClassicGroupRecord, GroupRecord } from './group-records.ts'
 import { RegexPermissions } from './consumer/regex-permissions.ts'
@@ -267,7 +267,8 @@ export class GroupRegistry {
   // ---- consumer protocol ------------------------------------------------------------------------------------
 
   async consumerHeartbeat(request: ConsumerHeartbeat, client: GroupClient): Promise<Result<ConsumerHeartbeatResponse>> {
-    const error = checkHeartbeat(request, client.clientId)
+    const error =
+      checkHeartbeat(request, client.clientId) ?? checkSubscriptionFits(request, this.#context.batchBytesMax())
     if (error !== undefined) return errFrom(error)
     const { groupId, subscribedTopicRegex: expression } = request
     const expressions = new Map<string, readonly string[]>()

@@ -12,7 +12,7 @@ import { BATCH_HEADER_BYTES } from '../../../src/lib/records/batch.ts'
 import { checkPartitionExists } from '../../coordinator/partition-check.ts'
 import type { ShardContext } from '../../coordinator/shard.ts'
 import { JOIN_EPOCH } from '../consumer/consumer-checks.ts'
-import { isLargeSubscription, type GroupLimits } from '../group-sizes.ts'
+import { checkSubscriptionFits, isLargeSubscription, type GroupLimits } from '../group-sizes.ts'
 import type { GroupRecord } from '../group-records.ts'
 import type { GroupCoordinatorSettings } from '../group-settings.ts'
 import type { CopiedGroup, CopyOutcome } from '../offsets/copy-requests.ts'
@@ -219,6 +219,8 @@ export class ShareGroups {
 
   async heartbeat(request: ShareHeartbeat, client: GroupClient): Promise<Result<ConsumerHeartbeatResponse>> {
     const { groupId, memberEpoch } = request
+    const tooLarge = checkSubscriptionFits(request, this.#context.batchBytesMax())
+    if (tooLarge !== undefined) return errFrom(tooLarge)
     const found = memberEpoch === JOIN_EPOCH ? this.#findOrPrepare(groupId) : this.find(groupId)
     if (!found.ok) return found
     const isNew = !this.#groups.has(groupId)

@@ -3,7 +3,9 @@
 import { expect } from 'chai'
 
 import { ErrorCode, valueOf } from '../../../../src/lib/base/error-code.ts'
+import { FEATURE_LEVELS } from '../../../../src/lib/base/features.ts'
 import { ClassicTestMember, formGroup } from './classic-test-member.ts'
+import { heartbeatOf } from './consumer-test-member.ts'
 import { CoordinatorFixture, TestClient } from './coordinator-fixture.ts'
 
 const LONG = 32_767
@@ -40,6 +42,22 @@ describe('bad input for a group coordinator', () => {
     expect((await again).members.length).to.equal(2)
     expect((await joining).fault).to.equal(undefined)
   })
+
+  for (const method of ['consumerHeartbeat', 'shareHeartbeat'] as const) {
+    it(`rejects a subscription that cannot be stored before it is encoded, in ${method}`, async () => {
+      fixture.apply([{ kind: 'featureLevel', level: FEATURE_LEVELS.shareGroups }])
+      fixture.batchBytesMax = 30_000
+      await fixture.failOver()
+      const join = (nameLength: number) => {
+        const subscribedTopicNames = Array.from({ length: 3_000 }, (_, at) => String(at).padStart(nameLength, '0'))
+        const request = heartbeatOf({ memberId: 'm', subscribedTopicNames, rebalanceTimeoutMs: 1, topicPartitions: [] })
+        return fixture.time.result(fixture.groups[method](request, new TestClient()))
+      }
+      const rejected = await join(11)
+      expect(!rejected.ok && rejected.fault.message).to.contain('33000 bytes, which exceeds max.message.bytes=30000')
+      expect(valueOf(await join(8)).memberEpoch).to.be.above(0)
+    })
+  }
 
   it('rejects offset metadata that is within the character limit but too large for a record', async () => {
     const lenient = await new CoordinatorFixture({ metadataBytesMax: LONG }).start()
