@@ -4,13 +4,13 @@ import { WeirError } from '../../src/lib/base/error-code.ts'
 import { ErrorBoundary, type BoundaryDependencies } from '../../src/lib/error-boundary.ts'
 import { inDeletionOrder, isRetainedBy, NEVER_EXPIRES_MS } from '../../src/lib/metadata/deleted-topics.ts'
 import { partitionOf, type MetadataImage } from '../../src/lib/metadata/image.ts'
+import { COMMAND_ITEMS_MAX } from '../../src/lib/metadata/item-limit.ts'
 import { NetworkError } from '../../src/lib/ports.ts'
 import { methods } from '../../src/lib/rpc/protos.ts'
 import type { ControllerLink } from '../cluster/controller-link.ts'
 import type { RetainedLogs } from '../log/retained-logs.ts'
 
 const REPORT_TIMEOUT_MS = 2_000
-const REPORTED_TOPICS_MAX = 1_000
 
 /** `applied` returns the image that the replicas have applied, or are applying. */
 export function keepDeletedReplicas(retained: RetainedLogs, brokerId: number, applied: () => MetadataImage): void {
@@ -46,7 +46,7 @@ export function reportDiscardedReplicas(
   let isReporting = false
   const report = async () => {
     const topics = [...retained.discarded]
-      .slice(0, REPORTED_TOPICS_MAX)
+      .slice(0, COMMAND_ITEMS_MAX)
       .map((topicId) => ({ topicId, deletedOffset: deps.image().deletedTopics.get(topicId)?.deletedOffset ?? -1 }))
     isReporting = true
     try {

@@ -5,6 +5,7 @@ import { fault, WeirError, weirError, type Fault } from '../../src/lib/base/erro
 import { isPublished, publishedSettings } from '../../src/lib/config/broker-files.ts'
 import { streamBoundary, type BoundaryDependencies } from '../../src/lib/error-boundary.ts'
 import { nextDirectoryEpoch } from '../../src/lib/metadata/directory-epoch.ts'
+import { checkItemCount } from '../../src/lib/metadata/item-limit.ts'
 import { RECOVERY_GAP } from '../../src/lib/metadata/recovered-partition.ts'
 import { stream, unary, type Clock, type Handler, type Logger, type MessageStream } from '../../src/lib/ports.ts'
 import type {
@@ -105,6 +106,7 @@ export function brokerService(deps: BrokerServiceDependencies): readonly Handler
       return {}
     }),
     unary(methods.brokerLink.discardDeletedTopics, async ({ brokerId, brokerEpoch, topics }) => {
+      checkItemCount(topics)
       await controller.submit({ kind: 'discardDeletedTopics', brokerId, brokerEpoch, topics })
       return {}
     }),

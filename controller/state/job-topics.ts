@@ -45,7 +45,7 @@ export function confirmJobMarks(
     checkFeatureLevel(image, FEATURE_LEVELS.queueHolds, 'confirming job marks')
   if (error !== undefined) return errFrom(error)
   const { firstCheckedEpochs = [], id: topicId = '' } = coordinatorTopic(image, OFFSETS_TOPIC) ?? {}
-  const confirmed = new Set(partitions)
+  const confirmed = new Set(partitions.filter((partition) => firstCheckedEpochs[partition] !== undefined))
   const epochs = firstCheckedEpochs.map((epoch, partition) => (confirmed.has(partition) ? 0 : epoch))
   const isChanged = epochs.some((epoch, partition) => epoch !== firstCheckedEpochs[partition])
   return accept(undefined, isChanged ? [{ kind: 'checkedEpochs', topicId, epochs }] : [])

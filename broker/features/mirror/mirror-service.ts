@@ -5,6 +5,7 @@ import { authorizedUnary } from '../../../src/lib/access/cluster-methods.ts'
 import { auditChange, hasAuditedResource } from '../../../src/lib/access/operation-audit.ts'
 import { operationNameOf } from '../../../src/lib/access/operations.ts'
 import { assert } from '../../../src/lib/base/assert.ts'
+import { forEachYielding } from '../../../src/lib/base/async.ts'
 import { fault, isRetriable, throwIf, valueOf, weirError, type Fault } from '../../../src/lib/base/error-code.ts'
 import { FEATURE_LEVELS } from '../../../src/lib/base/features.ts'
 import { NODE } from '../../../src/lib/base/principal.ts'
@@ -154,7 +155,10 @@ async function describeMirror(
 ): Promise<DescribeMirrorResponse> {
   const { access, clock, image, managers } = deps
   const deadlineMs = clock.monotonicMs() + sourceWaitMs(caller)
-  const viewer = { access, principal: caller.principal, partitionsOf: new Set(partitionsOf) }
+  const viewer = { access, principal: caller.principal, partitionsOf: new Set<string>() }
+  await forEachYielding(deps.timers, partitionsOf, 1, (topic) => {
+    viewer.partitionsOf.add(topic)
+  })
   const isCurrent = await barrier.catchUp(NODE)
   const mirror = mirrorOf(image(), name)
   if (mirror.state === 'promoted') {

@@ -95,11 +95,11 @@ export function describeConfigHandlers(deps: DescribeDependencies, barrier: Meta
         RESOURCE_WEIGHT
       )
       const isWorkerQueue = await requestedWorkerQueues(deps, client.principal, resources, mapPaced)
-      const toResult = (resource: (typeof resources)[number]) => {
+      const toResult = (resource: (typeof resources)[number], keys: StringSet | undefined) => {
         const described = pool.isFull
           ? RESPONSE_FULL
           : describeResource(deps, client.principal, resource, { brokers, isWorkerQueue })
-        const values = requestedValues(resource, described.ok ? described.value : [])
+        const values = requestedValues(resource, keys, described.ok ? described.value : [])
         const entries = configEntries(values, { documentation, synonyms, resourceType: resource.resourceType })
         return {
           ...resourceFields(resource),
@@ -107,7 +107,9 @@ export function describeConfigHandlers(deps: DescribeDependencies, barrier: Meta
           configs: entries.map((entry) => pool.add(entry))
         }
       }
-      return { results: await mapPaced(resources, toResult, RESOURCE_WEIGHT) }
+      const describe = async (resource: (typeof resources)[number]) =>
+        toResult(resource, await requestedKeys(resource.configurationKeys, mapPaced))
+      return { results: await mapPaced(resources, describe, RESOURCE_WEIGHT) }
     }),
     pacedHandler(listConfigResources, async ({ resourceTypes }, { client, version }, mapPaced) => {
       const denied = deps.access.authorize(client.principal, actionOf('Admin/ListConfigResources'))
@@ -249,18 +251,24 @@ async function fetchBroker(
   return own ?? errFrom({ code: status.code, message: status.message, hint: status.hint })
 }
 
+/** Resolves with undefined if all keys are requested. */
+async function requestedKeys(keys: readonly string[] | null, mapPaced: MapPaced): Promise<StringSet | undefined> {
+  if (keys === null || keys.length === 0) return undefined
+  const requested = new StringSet()
+  await mapPaced(keys, (key) => requested.add(key))
+  return requested
+}
+
 function requestedValues(
-  { configurationKeys, resourceName }: KafkaConfigResource & { readonly configurationKeys: readonly string[] | null },
+  { resourceName }: KafkaConfigResource,
+  keys: StringSet | undefined,
   values: readonly DescribedValue[]
 ): readonly DescribedValue[] {
   const listed =
     resourceName === ''
       ? values.flatMap(asSetForCluster)
       : values.filter(({ key, source }) => source !== 'default' || !THROTTLES.has(key))
-  if (configurationKeys === null || configurationKeys.length === 0) return listed
-  const unrequested = new Set(listed.map(({ key }) => key))
-  for (const key of configurationKeys) unrequested.delete(key)
-  return listed.filter(({ key }) => !unrequested.has(key))
+  return keys === undefined ? listed : listed.filter(({ key }) => keys.has(key))
 }
 
 /** For the cluster-wide broker defaults (an empty name), Kafka lists only the values that were set explicitly. */

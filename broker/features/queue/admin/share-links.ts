@@ -52,6 +52,7 @@ export function shareLinks(deps: ShareLinkDependencies): readonly Handler[] {
     }),
     unary(methods.replica.requeueShares, async ({ partitions }) => {
       checkCount('partitions', partitions)
+      for (const { copies } of partitions) checkCount('copies', copies)
       const deadlineMs = deps.clock.monotonicMs() + LOOKUP_MS
       const results: Promise<RequeueResult>[] = []
       // Look up one partition at a time, which bounds the memory, but let the writes to the coordinator overlap.
