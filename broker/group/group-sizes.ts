@@ -29,7 +29,7 @@ export function checkSubscriptionFits(
   const bytes = names.reduce((sum, name) => sum + name.length, 0)
   if (bytes <= batchBytesMax) return undefined
   return fault(
-    'MESSAGE_TOO_LARGE',
+    'RECORD_LIST_TOO_LARGE',
     `the subscribed topic names have at least ${bytes} bytes, which exceeds max.message.bytes=${batchBytesMax}`,
     'subscribe to fewer topics, or increase max.message.bytes of __consumer_offsets'
   )

@@ -55,6 +55,7 @@ describe('bad input for a group coordinator', () => {
       }
       const rejected = await join(11)
       expect(!rejected.ok && rejected.fault.message).to.contain('33000 bytes, which exceeds max.message.bytes=30000')
+      expect(!rejected.ok && rejected.fault.code).to.equal(ErrorCode.RECORD_LIST_TOO_LARGE)
       expect(valueOf(await join(8)).memberEpoch).to.be.above(0)
     })
   }
