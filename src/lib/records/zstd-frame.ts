@@ -27,7 +27,7 @@ export interface ZstdFrame {
 
 /**
  * Returns the frames in `bytes`, excluding skippable frames. Throws CorruptFrameError if a frame is malformed or needs
- * a dictionary. With `forJava`, throws Error if Kafka's Java clients could not read it.
+ * a dictionary. With `forJava`, throws Error if Kafka's Java clients or release 0.5 could not read it.
  */
 export function zstdFrames(bytes: Uint8Array, forJava = false): ZstdFrame[] {
   const frames: ZstdFrame[] = []
@@ -68,6 +68,7 @@ function frameAt(bytes: Uint8Array, from: number, forJava: boolean): ZstdFrame {
   if (littleEndian(bytes, at, dictionaryIdBytes) !== NO_DICTIONARY) {
     throw new CorruptFrameError('zstd frames that require a dictionary are not supported')
   }
+  if (forJava && dictionaryIdBytes > 0) throw new Error('zstd frames with a dictionary id of 0 are not supported')
   at += dictionaryIdBytes
   const sizeBytes = [singleSegment ? 1 : 0, 2, 4, 8][descriptor >> 6]!
   const claimed = littleEndian(bytes, at, sizeBytes) + (sizeBytes === 2 ? 256 : 0)

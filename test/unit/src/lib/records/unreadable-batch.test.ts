@@ -65,6 +65,12 @@ describe('an unreadable batch', () => {
     }
   })
 
+  it('is not created for release 0.5 by producing a frame with the dictionary id 0', () => {
+    const validate = (header: string) => zstd.decompress(withFrameHeader(header).subarray(BATCH_HEADER_BYTES), 99, true)
+    expect(validate('0058')).to.have.lengthOf(3 * RECORD_BYTES)
+    expect(() => validate('015800')).to.throw('dictionary id of 0')
+  })
+
   it('is not a valid or compacted batch', () => {
     expect(isUnreadable(withLastRecordByte(OFFSET_DELTA_AT, 4))).to.equal(false)
     const withHeader = { ...record(), headers: [{ key: 'h', value: null }] }
