@@ -512,10 +512,14 @@ export function unknownId(id: string): Fault {
   )
 }
 
-/** Returns true if `expected` is undefined, or is the current or the immediately preceding producer id and epoch. */
+/**
+ * Returns true if `expected` is undefined, or is the current or the immediately preceding producer id and epoch. Once a
+ * transaction is open, the producer knows the current ones, so a request with the preceding ones is stale.
+ */
 function isExpectedProducer({ state }: TransactionEntry, expected: ProducerIdAndEpoch | undefined): boolean {
   if (expected === undefined) return true
   const { producerEpoch, producerId } = expected
+  if (state.status === 'Ongoing') return producerId === state.producerId && producerEpoch === state.producerEpoch
   if (producerId !== state.producerId) return producerId === state.previousProducerId
   return producerEpoch === state.producerEpoch || producerEpoch === state.previousEpoch
 }

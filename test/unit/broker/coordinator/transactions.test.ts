@@ -169,6 +169,16 @@ describe('a producer with the previous epoch, after a failover', () => {
     })
   })
 
+  it("does not abort the current epoch's transaction with a delayed initialization", async () => {
+    const { producer, shard } = await begin()
+    const current = valueOf(await shard.initialize(ID, TIMEOUT_MS, producer))
+    await shard.addPartitions(ID, current, [PARTITION])
+    const successor = await successorOf(shard)
+    const delayed = await successor.initialize(ID, TIMEOUT_MS, producer)
+    expect(!delayed.ok && errorName(delayed.fault.code)).to.equal('PRODUCER_FENCED')
+    expect(successor.describe(ID)).to.include({ ...current, status: 'Ongoing' })
+  })
+
   it('stays fenced by a new instance, as do all earlier epochs', async () => {
     const { producer, shard } = await begin()
     const current = valueOf(await shard.initialize(ID, TIMEOUT_MS, undefined))
