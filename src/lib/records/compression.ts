@@ -24,12 +24,12 @@ export interface CompressionCodec {
    * Decompresses `bytes` into a new buffer. The `none` codec returns `bytes` itself.
    *
    * Throws RangeError if the result would exceed `maxBytes`, before allocating more than that. Throws Error if `bytes`
-   * is corrupt. With `forJava`, also throws Error if Kafka's Java clients could not read the data. That check is
-   * optional because existing logs may contain such data.
+   * is corrupt. With `isProduced`, also throws Error if Kafka's Java clients or earlier releases could not read the
+   * data. That check is optional because existing logs may contain such data.
    */
-  decompress(bytes: Uint8Array, maxBytes: number, forJava?: boolean): Uint8Array
+  decompress(bytes: Uint8Array, maxBytes: number, isProduced?: boolean): Uint8Array
   /** Like `decompress`, but may return a reused buffer. The result is valid only until any codec is used again. */
-  decompressShared(bytes: Uint8Array, maxBytes: number, forJava?: boolean): Uint8Array
+  decompressShared(bytes: Uint8Array, maxBytes: number, isProduced?: boolean): Uint8Array
 }
 
 const DEFLATE_RATIO_MAX = 1032
@@ -106,16 +106,16 @@ const lz4: CompressionCodec = {
   name: 'lz4',
   id: 3,
   compress: (bytes) => plain(lz4Library().compressFrameSync(bufferOf(bytes))),
-  decompress(bytes, maxBytes, forJava) {
+  decompress(bytes, maxBytes, isProduced) {
     const shared = lz4IntoScratch(bytes, maxBytes)
-    return shared === undefined ? lz4ByLibrary(bytes, maxBytes, forJava) : new Uint8Array(shared)
+    return shared === undefined ? lz4ByLibrary(bytes, maxBytes, isProduced) : new Uint8Array(shared)
   },
-  decompressShared: (bytes, maxBytes, forJava) =>
-    lz4IntoScratch(bytes, maxBytes) ?? lz4ByLibrary(bytes, maxBytes, forJava)
+  decompressShared: (bytes, maxBytes, isProduced) =>
+    lz4IntoScratch(bytes, maxBytes) ?? lz4ByLibrary(bytes, maxBytes, isProduced)
 }
 
-function lz4ByLibrary(bytes: Uint8Array, maxBytes: number, forJava?: boolean): Uint8Array {
-  lz4ContentSize(bytes, maxBytes, forJava)
+function lz4ByLibrary(bytes: Uint8Array, maxBytes: number, isProduced?: boolean): Uint8Array {
+  lz4ContentSize(bytes, maxBytes, isProduced)
   return plain(lz4Library().decompressFrameSync(bufferOf(bytes)))
 }
 
@@ -124,12 +124,12 @@ const zstd: CompressionCodec = {
   id: 4,
   compress: (bytes, level = ZSTD_LEVEL) =>
     zstdCompressor()(bytes, bytes.length > ZSTD_ULTRA_BYTES_MAX ? Math.min(level, ZSTD_LARGE_LEVEL_MAX) : level),
-  decompress: (bytes, maxBytes, forJava) => decompressZstd(bytes, maxBytes, forJava, false),
-  decompressShared: (bytes, maxBytes, forJava) => decompressZstd(bytes, maxBytes, forJava, true)
+  decompress: (bytes, maxBytes, isProduced) => decompressZstd(bytes, maxBytes, isProduced, false),
+  decompressShared: (bytes, maxBytes, isProduced) => decompressZstd(bytes, maxBytes, isProduced, true)
 }
 
-function decompressZstd(bytes: Uint8Array, maxBytes: number, forJava: boolean | undefined, canShare: boolean) {
-  const frames = zstdFrames(bytes, forJava)
+function decompressZstd(bytes: Uint8Array, maxBytes: number, isProduced: boolean | undefined, canShare: boolean) {
+  const frames = zstdFrames(bytes, isProduced)
   const parts: Uint8Array[] = []
   let remaining = maxBytes
   for (const { from, to, maxContentBytes, exact } of frames) {

@@ -22,15 +22,15 @@ export const MATCH_START_MARGIN = 12
 
 /**
  * Returns the exact decompressed size of the LZ4 frame in `bytes`, without decompressing it. Throws RangeError if the
- * size exceeds `maxBytes`. Throws Error if the frame is malformed or is followed by other bytes. With `forJava`, also
+ * size exceeds `maxBytes`. Throws Error if the frame is malformed or is followed by other bytes. With `isProduced`, also
  * throws Error if Kafka's Java clients could not read the frame.
  */
-export function lz4ContentSize(bytes: Uint8Array, maxBytes: number, forJava = false): number {
+export function lz4ContentSize(bytes: Uint8Array, maxBytes: number, isProduced = false): number {
   if (bytes.length < 11 || readInt32(bytes, 0) !== LZ4_MAGIC) throw new Error('the data is not an LZ4 frame')
   const flags = bytes[4]!
   if (flags >> 6 !== VERSION) throw new Error(`unsupported LZ4 frame version ${flags >> 6}, expected ${VERSION}`)
   if ((flags & DICTIONARY_BIT) !== 0) throw new Error('LZ4 frames that require a dictionary are not supported')
-  if (forJava && (flags & INDEPENDENT_BIT) === 0) {
+  if (isProduced && (flags & INDEPENDENT_BIT) === 0) {
     throw new Error('the LZ4 frame has linked blocks, which Java consumers cannot read; use independent blocks')
   }
   const sizeCode = (bytes[5]! >> 4) & 7
@@ -46,7 +46,7 @@ export function lz4ContentSize(bytes: Uint8Array, maxBytes: number, forJava = fa
     if (header === 0) break
     const end = at + (header & 0x7fffffff)
     if (end + blockTrailer > bytes.length) throw new Error('an LZ4 block extends past the end of the data')
-    const size = header >= 0x80000000 ? end - at : blockContentSize(bytes, at, end, forJava ? maxBlock : Infinity)
+    const size = header >= 0x80000000 ? end - at : blockContentSize(bytes, at, end, isProduced ? maxBlock : Infinity)
     if (size > maxBlock)
       throw new Error(`LZ4 block of ${size} bytes exceeds the frame's maximum block size of ${maxBlock}`)
     total += size

@@ -18,7 +18,7 @@ export class UnreadableBatchError extends WeirError {
     super(
       fault(
         'CORRUPT_MESSAGE',
-        `offsets ${first} to ${last} are unreadable, because their producer sent corrupt zstd data (${problem})`,
+        `offsets ${first} to ${last} are unreadable, because their zstd data cannot be decoded (${problem})`,
         `continue at offset ${last + 1}`
       )
     )
@@ -31,7 +31,7 @@ export class UnreadableBatchError extends WeirError {
   describeSkip(topic: string, partition: number): string {
     return (
       `skipped offsets ${this.firstOffset} to ${this.lastOffset} of ${topic}-${partition}, ` +
-      `because their producer sent corrupt zstd data (${this.#problem})`
+      `because their zstd data cannot be decoded (${this.#problem})`
     )
   }
 }

@@ -27,15 +27,15 @@ export interface ZstdFrame {
 
 /**
  * Returns the frames in `bytes`, excluding skippable frames. Throws CorruptFrameError if a frame is malformed or needs
- * a dictionary. With `forJava`, throws Error if Kafka's Java clients or release 0.5 could not read it.
+ * a dictionary. With `isProduced`, throws Error if Kafka's Java clients or release 0.5 could not read it.
  */
-export function zstdFrames(bytes: Uint8Array, forJava = false): ZstdFrame[] {
+export function zstdFrames(bytes: Uint8Array, isProduced = false): ZstdFrame[] {
   const frames: ZstdFrame[] = []
   let at = 0
   while (at < bytes.length) {
     const magic = littleEndian(bytes, at, 4)
     if (magic === MAGIC) {
-      const frame = frameAt(bytes, at, forJava)
+      const frame = frameAt(bytes, at, isProduced)
       frames.push(frame)
       at = frame.to
     } else if ((magic & 0xfffffff0) === SKIPPABLE_MAGIC) {
@@ -49,14 +49,14 @@ export function zstdFrames(bytes: Uint8Array, forJava = false): ZstdFrame[] {
   return frames
 }
 
-function frameAt(bytes: Uint8Array, from: number, forJava: boolean): ZstdFrame {
+function frameAt(bytes: Uint8Array, from: number, isProduced: boolean): ZstdFrame {
   const descriptor = littleEndian(bytes, from + 4, 1)
   const singleSegment = (descriptor & SINGLE_SEGMENT_BIT) !== 0
   let at = from + 5
   let maxBlock = MAX_BLOCK_BYTES
   if (!singleSegment) {
     const window = windowSize(littleEndian(bytes, at, 1))
-    if (forJava && window > JAVA_WINDOW_BYTES) {
+    if (isProduced && window > JAVA_WINDOW_BYTES) {
       throw new Error(
         `zstd window size of ${window} bytes exceeds the ${JAVA_WINDOW_BYTES} bytes that Java consumers support`
       )
@@ -68,7 +68,7 @@ function frameAt(bytes: Uint8Array, from: number, forJava: boolean): ZstdFrame {
   if (littleEndian(bytes, at, dictionaryIdBytes) !== NO_DICTIONARY) {
     throw new CorruptFrameError('zstd frames that require a dictionary are not supported')
   }
-  if (forJava && dictionaryIdBytes > 0) throw new Error('zstd frames with a dictionary id of 0 are not supported')
+  if (isProduced && dictionaryIdBytes > 0) throw new Error('zstd frames with a dictionary id of 0 are not supported')
   at += dictionaryIdBytes
   const sizeBytes = [singleSegment ? 1 : 0, 2, 4, 8][descriptor >> 6]!
   const claimed = littleEndian(bytes, at, sizeBytes) + (sizeBytes === 2 ? 256 : 0)

@@ -65,7 +65,7 @@ describe('an unreadable batch', () => {
     }
   })
 
-  it('is not created for release 0.5 by producing a frame with the dictionary id 0', () => {
+  it('cannot be produced with the dictionary id 0, which release 0.5 cannot read', () => {
     const validate = (header: string) => zstd.decompress(withFrameHeader(header).subarray(BATCH_HEADER_BYTES), 99, true)
     expect(validate('0058')).to.have.lengthOf(3 * RECORD_BYTES)
     expect(() => validate('015800')).to.throw('dictionary id of 0')
