@@ -22,6 +22,7 @@ export async function serveConsole(
   const endpoint = await startEndpoint({
     address: config.http,
     metrics: ports.metrics,
+    timers: ports.timers,
     onInternalError: ports.onInternalError,
     health: () => ({ ok: broker.readiness().ready, detail: { kind: 'broker', id: broker.id, ...broker.status() } }),
     tls,

@@ -94,6 +94,7 @@ export async function runNode<T extends KeyTable>(program: NodeProgram<T>, confi
       endpoint = await startEndpoint({
         address: common.http,
         metrics,
+        timers,
         health,
         tls: tls?.accept,
         authorize,

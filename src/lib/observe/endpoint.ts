@@ -4,7 +4,9 @@
 import { createServer, type IncomingMessage, type Server, type ServerOptions, type ServerResponse } from 'node:http'
 import { createServer as createSecureServer } from 'node:https'
 
+import { yieldToEventLoop } from '../base/async.ts'
 import { WeirError } from '../base/error-code.ts'
+import { Priority, type EventLoop } from '../base/scheduler.ts'
 import { stopReason, stopVerdict, type OwnStopCheck, type StopCheck, type StopReason } from '../base/stop-check.ts'
 import { INTERNAL_ERROR } from '../error-boundary.ts'
 import { contextOptions } from '../os/certificates.ts'
@@ -24,7 +26,7 @@ const KEEP_ALIVE_MS = 5_000
 const CAN_STOP_TIMEOUT_MS = 3_000
 const MAX_CONNECTIONS = 64
 const CONSOLE_PATH = /^\/console($|[/?])/
-/** Limits pipelining. Node.js handles all pipelined requests at once, and each of them may render all metrics. */
+/** Limits pipelining. Node.js handles all pipelined requests at once. */
 const MAX_REQUESTS_PER_CONNECTION = 32
 
 export interface Health {
@@ -43,6 +45,7 @@ export interface EndpointOptions {
   /** The address to bind: `host:port`, or `[host]:port` for IPv6. Port 0 selects a free port. */
   readonly address: string
   readonly metrics: Pick<RenderedMetrics, 'render' | 'contentType'>
+  readonly timers: EventLoop
   readonly health: () => Health
   /** Returns undefined while the node is starting. */
   readonly canStop?: () => OwnStopCheck | undefined
@@ -58,6 +61,10 @@ export interface EndpointOptions {
   readonly console?: () => ConsoleHandler | undefined
 }
 
+interface RouteOptions extends EndpointOptions {
+  readonly renderMetrics: () => Promise<Buffer>
+}
+
 export interface Endpoint {
   /** The bound host:port. */
   readonly address: string
@@ -66,7 +73,8 @@ export interface Endpoint {
 }
 
 /** Starts the HTTP server. Rejects with a NetworkError whose code is INVALID_ADDRESS, EADDRINUSE or EACCES. */
-export async function startEndpoint(options: EndpointOptions): Promise<Endpoint> {
+export async function startEndpoint(given: EndpointOptions): Promise<Endpoint> {
+  const options = { ...given, renderMetrics: sharedRenderer(given) }
   const limits = {
     maxHeaderSize: MAX_HEADER_BYTES,
     headersTimeout: HEADERS_TIMEOUT_MS,
@@ -99,6 +107,20 @@ export async function startEndpoint(options: EndpointOptions): Promise<Endpoint>
         server.closeAllConnections()
       })
   }
+}
+
+/**
+ * The scrapes that arrive in one event loop iteration share a response, so that a burst cannot block the event loop. It
+ * is rendered after all of them have arrived, so it is never older than a request.
+ */
+function sharedRenderer({ metrics, timers }: EndpointOptions): () => Promise<Buffer> {
+  let next: Promise<Buffer> | undefined
+  const render = async () => {
+    await yieldToEventLoop(timers, Priority.node)
+    next = undefined
+    return Buffer.from(await metrics.render())
+  }
+  return () => (next ??= render())
 }
 
 /** Creates the HTTPS server. It accepts clients without a certificate, because health probes do not have one. */
@@ -159,7 +181,7 @@ function clientOf({ tls }: EndpointOptions, { headers, socket }: IncomingMessage
   }
 }
 
-function handleRequest(options: EndpointOptions, request: IncomingMessage, response: ServerResponse): void {
+function handleRequest(options: RouteOptions, request: IncomingMessage, response: ServerResponse): void {
   // Request bodies are never read, so the connection cannot be reused after a request that has one.
   if (request.headers['content-length'] !== undefined || request.headers['transfer-encoding'] !== undefined) {
     response.setHeader('connection', 'close')
@@ -172,7 +194,7 @@ function handleRequest(options: EndpointOptions, request: IncomingMessage, respo
   })
 }
 
-async function route(options: EndpointOptions, request: IncomingMessage, response: ServerResponse): Promise<void> {
+async function route(options: RouteOptions, request: IncomingMessage, response: ServerResponse): Promise<void> {
   if (request.method !== 'GET' && request.method !== 'HEAD') {
     response.setHeader('allow', 'GET, HEAD')
     sendJson(response, 405, { error: `method ${request.method} is not allowed: use GET` })
@@ -188,7 +210,7 @@ async function route(options: EndpointOptions, request: IncomingMessage, respons
     }
   }
   if (path === '/metrics') {
-    send(response, 200, options.metrics.contentType, await options.metrics.render())
+    send(response, 200, options.metrics.contentType, await options.renderMetrics())
   } else if (path === '/live') {
     sendJson(response, 200, { ok: true })
   } else if (path === '/health') {
@@ -223,7 +245,7 @@ function sendJson(response: ServerResponse, status: number, body: unknown): void
   send(response, status, 'application/json; charset=utf-8', `${JSON.stringify(body)}\n`)
 }
 
-function send(response: ServerResponse, status: number, contentType: string, body: string): void {
+function send(response: ServerResponse, status: number, contentType: string, body: string | Buffer): void {
   response.writeHead(status, {
     'content-type': contentType,
     'content-length': Buffer.byteLength(body),

@@ -16,6 +16,7 @@ import { BODY_BYTES_MAX, ConsoleGateway, REQUESTS_MAX } from '../../../src/web/c
 import { MAX_CONSOLE_CONNECTIONS } from '../../../src/lib/observe/console-connections.ts'
 import { startEndpoint } from '../../../src/lib/observe/endpoint.ts'
 import { createMetrics } from '../../../src/lib/observe/metrics.ts'
+import { systemTimers } from '../../../src/lib/os/system.ts'
 import { PortReservations } from '../../../src/lib/os/port-reservations.ts'
 import { failOnInternalError, FakeLogger } from '../../support/fake-ports.ts'
 import { FakeTime } from '../../support/fake-time.ts'
@@ -53,6 +54,7 @@ async function start(flags: Readonly<Record<string, string>> = {}) {
   let served = 0
   const endpoint = await startEndpoint({
     address: http,
+    timers: systemTimers(),
     metrics: createMetrics(),
     health: () => ({ ok: true, detail: '' }),
     onInternalError: failOnInternalError,

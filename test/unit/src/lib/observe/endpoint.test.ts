@@ -7,6 +7,7 @@ import { connect, type Socket } from 'node:net'
 import { MAX_CONSOLE_CONNECTIONS } from '../../../../../src/lib/observe/console-connections.ts'
 import { startEndpoint, type Endpoint, type Health } from '../../../../../src/lib/observe/endpoint.ts'
 import { createMetrics } from '../../../../../src/lib/observe/metrics.ts'
+import { systemTimers } from '../../../../../src/lib/os/system.ts'
 import { NetworkError } from '../../../../../src/lib/ports.ts'
 import { failureOf } from '../../../../support/failures.ts'
 
@@ -23,6 +24,7 @@ describe('startEndpoint', () => {
     health = () => ({ ok: true, detail: 'active' })
     endpoint = await startEndpoint({
       address: '127.0.0.1:0',
+      timers: systemTimers(),
       metrics,
       health: () => health(),
       onInternalError
@@ -41,6 +43,25 @@ describe('startEndpoint', () => {
     expect(response.status).to.equal(200)
     expect(response.headers.get('content-type')).to.equal(metrics.contentType)
     expect(await response.text()).to.include('weir_controller_commands_total 0')
+  })
+
+  it('renders the metrics once for pipelined requests, and again for a later one', async () => {
+    let renders = 0
+    const counting = { contentType: 'text/plain', render: () => Promise.resolve(`render ${++renders}\n`) }
+    await endpoint.close()
+    endpoint = await startEndpoint({
+      address: '127.0.0.1:0',
+      timers: systemTimers(),
+      metrics: counting,
+      health,
+      onInternalError
+    })
+    const get = 'GET /metrics HTTP/1.1\r\nhost: weir\r\n'
+    const socket = connect(Number(endpoint.address.split(':')[1]), '127.0.0.1')
+    socket.write(`${`${get}\r\n`.repeat(9)}${get}connection: close\r\n\r\n`)
+    const responses = Buffer.concat(await socket.toArray()).toString()
+    expect(responses.match(/render \d+/g)).to.deep.equal(new Array(10).fill('render 1'))
+    expect(await (await request('/metrics')).text()).to.equal('render 2\n')
   })
 
   it('serves health as 200 or 503', async () => {
@@ -87,6 +108,7 @@ describe('startEndpoint', () => {
     const accepted: Socket[] = []
     endpoint = await startEndpoint({
       address: endpoint.address,
+      timers: systemTimers(),
       metrics,
       health,
       onInternalError,
@@ -115,17 +137,28 @@ describe('startEndpoint', () => {
     const closed = once(socket, 'close')
     await endpoint.close()
     await closed
-    const again = await startEndpoint({ address: endpoint.address, metrics, health, onInternalError })
+    const again = await startEndpoint({
+      address: endpoint.address,
+      timers: systemTimers(),
+      metrics,
+      health,
+      onInternalError
+    })
     await again.close()
   })
 
   it('reports why it cannot listen', async () => {
-    const taken = await failureOf(startEndpoint({ address: endpoint.address, metrics, health, onInternalError }))
+    const taken = await failureOf(
+      startEndpoint({ address: endpoint.address, timers: systemTimers(), metrics, health, onInternalError })
+    )
     expect(taken).to.be.instanceOf(NetworkError)
     expect(taken).to.include({ code: 'EADDRINUSE' })
     expect((taken as Error).message).to.include(endpoint.address)
     for (const address of ['', 'localhost', '127.0.0.1:', '127.0.0.1:65536', ':9', '::1:9', 'a b:9']) {
-      expect(await failureOf(startEndpoint({ address, metrics, health, onInternalError })), address).to.include({
+      expect(
+        await failureOf(startEndpoint({ address, timers: systemTimers(), metrics, health, onInternalError })),
+        address
+      ).to.include({
         code: 'INVALID_ADDRESS'
       })
     }

@@ -190,14 +190,15 @@ describe('connection limits', () => {
   })
 
   describe('of the HTTP endpoint', () => {
-    let renders = 0
+    let healthChecks = 0
     async function start(accept?: ServerTls) {
       const endpoint = await startEndpoint({
         address: '127.0.0.1:0',
-        health: () => ({ ok: true, detail: '' }),
+        timers: systemTimers(),
+        health: () => ({ ok: true, detail: ++healthChecks }),
         tls: accept,
         onInternalError: failOnInternalError,
-        metrics: { contentType: 'text/plain', render: () => Promise.resolve(String(++renders)) }
+        metrics: { contentType: 'text/plain', render: () => Promise.resolve('') }
       })
       cleanUps.push(() => endpoint.close())
       return track(connectTcp(parseAddress(endpoint.address)!))
@@ -215,9 +216,9 @@ describe('connection limits', () => {
 
     it('serves at most 32 requests on a connection', async () => {
       const socket = await start()
-      socket.write('GET /metrics HTTP/1.1\r\nHost: h\r\n\r\n'.repeat(100))
+      socket.write('GET /health HTTP/1.1\r\nHost: h\r\n\r\n'.repeat(100))
       await once(socket, 'data')
-      expect(renders).to.equal(32)
+      expect(healthChecks).to.equal(32)
     })
   })
 })
