@@ -91,7 +91,9 @@ function alterTopic(
   const after = altered(before, { ...resource, set })
   if (topic === undefined) {
     return errFrom(
-      checkTopicConfigs(after) ?? fault('UNKNOWN_TOPIC_OR_PARTITION', `topic ${resource.name} does not exist`)
+      checkTopicConfigs(after) ??
+        checkTierSettings(image, resource.name, after, { isForMirror }) ??
+        fault('UNKNOWN_TOPIC_OR_PARTITION', `topic ${resource.name} does not exist`)
     )
   }
   const isCoordinators = coordinatorTopic(image, topic.name) !== undefined

@@ -32,14 +32,14 @@ export function writeCorpus(name: CorpusName, conversations: readonly StoredConv
 
 /**
  * Returns the coverage goals that a conversation reaches. There is one goal for each pair of API and error code, one
- * for each API version that succeeded, one for each topic setting that was accepted, and one for each delivery count in
- * a share group.
+ * for each API version that succeeded, two for each topic setting that was accepted (with 0, which often disables it, and
+ * with another value), and one for each delivery count in a share group.
  */
 function goalsOf({ exchanges }: StoredConversation): Set<string> {
   const structs = structsIn(exchanges.map(({ outcome }) => outcome))
   const settings = structs.filter((one) => one['configSource'] === 1)
   return new Set([
-    ...settings.map(({ name }) => String(name)),
+    ...settings.map(({ name, value }) => `${String(name)} ${value === '0' ? 'zero' : 'nonzero'}`),
     ...structs.filter((one) => 'deliveryCount' in one).map(({ deliveryCount }) => `delivery ${String(deliveryCount)}`),
     ...cellsOf(exchanges).map(({ api, version, error }) => `${api} ${error === 'NONE' ? version : error}`)
   ])
