@@ -103,6 +103,8 @@ export const SWARM_MUTANTS: readonly Mutant[] = [
     breaks: 'L8',
     tool: 'swarm',
     budget: 300,
+    // With many features, health usually reports another problem at the same time.
+    features: 'only swapped addresses,-failback,-handovers',
     edits: [
       {
         file: 'src/client/admin/health-assessment.ts',
@@ -123,6 +125,7 @@ export const SWARM_MUTANTS: readonly Mutant[] = [
     breaks: 'K4, W3',
     tool: 'swarm',
     budget: 200,
+    features: 'only tiering,-tiering,-retention,-trim,-moved replicas,compaction,absent replica',
     edits: [
       {
         file: 'broker/replica/replication/follower-rebuild.ts',

@@ -414,6 +414,28 @@ describe('replication and metadata checkers', () => {
     expect(violationsWith([2])).to.contain('the log was truncated to 0, below the high watermark 3')
   })
 
+  it('accepts a re-created log only if it started too late, and the replica is outside the ISR', () => {
+    const violationsWith = (isr: readonly number[], formerStart: number, isOrdered = true) => {
+      const { partition, check, brokers } = settled()
+      const [leader, second] = brokers
+      partition.elect(1, isr)
+      partition.learn(second)
+      second.replica.log.logStartOffset = formerStart
+      check(second)
+      if (isOrdered)
+        leader.loggedProblems.add('replica has deleted records that the leader keeps, so it must copy the log again')
+      second.cutTo(0)
+      second.losePower(seededRandom(1))
+      partition.learn(second)
+      check(second)
+      return partition.violations.join()
+    }
+    expect(violationsWith([1, 3], 1)).to.equal('')
+    expect(violationsWith([1, 3], 0)).to.contain('but had flushed up to 3')
+    expect(violationsWith([1, 3], 1, false)).to.contain('but had flushed up to 3')
+    expect(violationsWith([1, 2], 1)).to.contain('b2 is in ISR 1,2 of t-0 with log end offset 0')
+  })
+
   it('accepts the empty log of a removed replica after a controller replays an earlier removal', () => {
     const { partition, replication, check, brokers } = settled()
     const second = brokers[1]

@@ -32,6 +32,7 @@ const LOST = 'data loss detected: flushed records are missing from this disk'
 const JOURNAL_CORRUPT = 'the journal is corrupt, so flushed records may be missing from this disk'
 const CONFLICT = 'refusing to truncate committed records that the leader lacks'
 const REBUILT = "replica cannot resume from the leader's compacted log; rebuilding the replica"
+const LATE_START = 'replica has deleted records that the leader keeps, so it must copy the log again'
 
 export class Replication implements GroundTruth {
   readonly losses: DataLosses
@@ -175,13 +176,26 @@ export class Replication implements GroundTruth {
     const { offline, logEndOffset } = partition.log
     const isExcused = isDamaged(node, partition) && (!node.disk.hasLostWrites || node.loggedProblems.has(LOST))
     const covered = Math.max(logEndOffset, this.#histories.copyStartOf(partition))
-    if (!offline && covered < promised && !wasRemoved && !isExcused) {
+    if (!offline && covered < promised && !wasRemoved && !isExcused && !this.#isRecreated(node, partition)) {
       this.#fail(
         `${name}: restarted with log end offset ${logEndOffset}, but had flushed up to ${promised}` +
           (node.disk.hasLostWrites ? ', and did not log the data loss' : '')
       )
     }
     return seen
+  }
+
+  /**
+   * True if a follower whose log started too late has replaced it with an empty one that starts earlier. It may do so only
+   * outside the ISR and the eligible replicas, which `#checkCandidate` verifies.
+   */
+  #isRecreated(node: BrokerNode, partition: ObservedReplica): boolean {
+    const { logEndOffset, logStartOffset } = partition.log
+    return (
+      logEndOffset === logStartOffset &&
+      logStartOffset < (this.#histories.of(partition).logStarts.get(node.id) ?? 0) &&
+      this.#cluster.brokers.some(({ loggedProblems }) => loggedProblems.has(LATE_START))
+    )
   }
 
   #checkOffsets(

@@ -67,6 +67,9 @@ const CLUSTER_VALUES: SettingValues = {
   'move.max.concurrent': [0, 1]
 }
 
+/** The live settings that a swarm changes for a short time. */
+export const BRIEF_SETTINGS = Object.keys({ ...BROKER_VALUES, ...CLUSTER_VALUES })
+
 export class ConfigOperations implements OperationGroup {
   readonly operations: readonly Operation[] = [
     ['extreme settings', 1_000, (step) => this.#setExtremeBriefly(step)],

@@ -2,6 +2,7 @@
 
 import type { BrokerConfig } from '../../../../src/lib/config/keys.ts'
 import { topicByName, type MetadataImage } from '../../../../src/lib/metadata/image.ts'
+import { queuedMoveOf } from '../../../../src/lib/metadata/move-queue.ts'
 import { copyingReplicas, isReassigning } from '../../../../src/lib/metadata/reassignment.ts'
 import {
   DEAD_JOBS_NAMES,
@@ -168,6 +169,19 @@ export function findDueMove({ brokers }: SimCluster, image: MetadataImage): stri
     }
   }
   return undefined
+}
+
+/**
+ * Returns the time that move.max.bytes.per.second alone requires for the largest moving partition, which a queue's
+ * delivery states can grow to megabytes. A move copies it twice, and restoring the replication factor afterward once more.
+ */
+export function throttledMoveMs({ brokers, image }: SimCluster): number {
+  const sizes = brokers
+    .flatMap(({ broker }) => [...(broker?.replicas.partitions() ?? [])])
+    .filter((one) => isReassigning(one.image) || queuedMoveOf(image!, one.topicId, one.index) !== undefined)
+    .map(({ log }) => log.sizeBytes)
+  const bytesPerSecond = (brokers[0]!.config as BrokerConfig)['move.max.bytes.per.second']
+  return Math.floor((3 * Math.max(0, ...sizes) * 1_000) / bytesPerSecond)
 }
 
 /** Describes the replicas of all partitions, or of those of the topic `only`. */

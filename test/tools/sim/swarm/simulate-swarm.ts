@@ -26,7 +26,7 @@ import { startIdSenders } from './ids/id-senders.ts'
 import { rereadPartitions, runKafkaGroup, runDeniedClient } from './kafka-readers.ts'
 import { KafkaTransactions } from './kafka-writers.ts'
 import { MirrorRun } from './mirror/mirror-run.ts'
-import { findDueMove } from './move-operations.ts'
+import { findDueMove, throttledMoveMs } from './move-operations.ts'
 import { Operations } from './operations.ts'
 import { Operator } from './operator.ts'
 import { keepReplicaAway, runOutage } from './outage.ts'
@@ -205,7 +205,7 @@ async function expectSettled(swarm: Swarm): Promise<void> {
   }
   await swarm.expectNo(
     'every move has finished',
-    MOVED_WITHIN_MS,
+    Math.max(MOVED_WITHIN_MS, throttledMoveMs(cluster)),
     () =>
       findDueMove(cluster, cluster.image!) ??
       findColocation(cluster, ({ name }) => isInternalTopic(cluster.image!, name))

@@ -8,6 +8,7 @@ import type { CommittedLog, LogIdentity } from '../../checkers/committed-log.ts'
 import { findCutDifference, isCommittedAt, type LogCuts } from '../../checkers/log-cuts.ts'
 import { findUnderReplicated } from '../../simulate.ts'
 import { CheckedCluster } from '../checked-cluster.ts'
+import { BRIEF_SETTINGS } from '../config-operations.ts'
 import { GroupOffsets } from '../group-offsets.ts'
 import { setMissingWindows } from '../ids/id-operations.ts'
 import { WINDOW, windowOf } from '../ids/id-plan.ts'
@@ -93,8 +94,9 @@ export class RestoreRun {
     await setMissingWindows(operator)
     await checked.resendIds()
     await this.#schemas?.checkRestored(this.#target, this.#point)
+    // Besides the restore's log.cleanup.paused, the point may have a temporary setting, such as a day between checks.
+    await weir.admin.alterConfigs({ scope: 'broker', name: '' }, { unset: BRIEF_SETTINGS })
     // Retention and the sweeper must leave the old archive alone, and the jobs of a queue that has no member yet.
-    await weir.admin.alterConfigs({ scope: 'broker', name: '' }, { unset: ['log.cleanup.paused'] })
     await world.sleep(CLEANUP_MS)
     if (topics.length > 0) await checked.queue?.takeOver(operator, this.#point.image)
     await checked.expectOperationsFinished()
