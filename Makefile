@@ -45,7 +45,7 @@ WEIR := node dist/src/cli/main.js
 
 .PHONY: build test test-slow test-sample release-check e2e lint verify fix rpc-types proto proto-check proto-breaking proto-builds demo bench bench-kafka bench-baseline bench-mirror profile cluster fuzz clean test-nodes drill-smoke interop \
 	interop-mirrors bad-network pack pack-test pack-test-all test-examples kafka-messages kafka-responses differential sim sim-shrink sim-raft sim-traffic mutants compat-sample docs \
-	drill-upgrade drill-disk-fault test-buckets test-console test-deploy test-kubernetes test-platforms test-memory test-core help coverage soak bench-tiering bench-schemas bench-grpc bench-clients figures schema-verdicts schema-contracts
+	earlier-releases drill-upgrade drill-disk-fault test-buckets test-console test-deploy test-kubernetes test-platforms test-memory test-core help coverage soak bench-tiering bench-schemas bench-grpc bench-clients figures schema-verdicts schema-contracts
 
 # Installs when node_modules is missing or older than the lock file.
 node_modules/.package-lock.json: package-lock.json
@@ -66,13 +66,17 @@ build: node_modules/.package-lock.json
 test: build
 	@$(PARALLEL_MOCHA) --fgrep @slow --invert $(FAST_FILES)
 
+# Builds the earlier releases from the Git history. Beside other tests, a build could exceed the timeout of its test.
+earlier-releases: build
+	@node dist/test/system/compat/earlier-release/main.js all
+
 # Runs the tests that `make test` skips. First come those with `@slow` in their title, then the rest of SLOW_DIRS.
-test-slow: build
+test-slow: earlier-releases
 	@$(PARALLEL_MOCHA) --fgrep @slow $(SUITE); status=$$?; \
 	$(PARALLEL_MOCHA) --fgrep @slow --invert $(SLOW_FILES) && exit $$status
 
 # Runs the part of `make test-slow` that CI runs for every commit, including all compatibility tests.
-test-sample: build
+test-sample: earlier-releases
 	@$(PARALLEL_MOCHA) $(filter dist/test/system/compat/%,$(SUITE)); status=$$?; \
 	$(PARALLEL_MOCHA) --fgrep @slow --invert $(filter $(SAMPLE_DIRS),$(SUITE)) && exit $$status
 

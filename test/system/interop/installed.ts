@@ -19,7 +19,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { repoPath } from '../../support/paths.ts'
 import { run, tailOf, versionOf, type ProgramResult } from './external-program.ts'
 
-const INSTALL_MS = 400_000
+export const INSTALL_MS = 400_000
 const LOCK_POLL_MS = 200
 const PYTHON_MIN = '3.15'
 
@@ -53,7 +53,8 @@ export async function installOnce({ kind, inputs, salt = '', fill }: Installatio
     rmSync(directory, { recursive: true, force: true })
     mkdirSync(directory)
     const result = await fill(directory)
-    if (result.code !== 0) return { missing: `${kind} installation from ${inputs[0]} failed:\n${tailOf(result)}` }
+    if (result.code !== 0)
+      return { missing: `${kind} installation from ${inputs[0] ?? salt} failed:\n${tailOf(result)}` }
     writeFileSync(complete, '')
     return { directory }
   } finally {

@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process'
 import { realpathSync } from 'node:fs'
 
 import { run } from '../../interop/external-program.ts'
-import { installOnce, type Installed } from '../../interop/installed.ts'
+import { INSTALL_MS, installOnce, type Installed } from '../../interop/installed.ts'
 import { repoPath } from '../../../support/paths.ts'
 
 export interface EarlierRelease {
@@ -23,7 +23,6 @@ export const EARLIER_RELEASES: readonly EarlierRelease[] = [
   { name: '0.5', commit: 'b2cbf26', version: '0.5.0', featureLevel: 4 }
 ]
 
-const BUILD_MS = 280_000
 const BUILD = `git -C "$1" archive "$3" | tar -x -C "$2" && cd "$2" &&
   npm ci --ignore-scripts --no-audit --no-fund && touch node_modules/.package-lock.json && make build`
 
@@ -38,7 +37,7 @@ export async function buildEarlierRelease({ commit }: EarlierRelease): Promise<I
     salt: commit,
     // npm rejects a path that contains a symbolic link.
     fill: (directory) =>
-      run('sh', ['-c', BUILD, 'sh', repoPath('.'), realpathSync(directory), commit], { timeoutMs: BUILD_MS })
+      run('sh', ['-c', BUILD, 'sh', repoPath('.'), realpathSync(directory), commit], { timeoutMs: INSTALL_MS })
   })
   if ('missing' in built) throw new Error(built.missing)
   return built
