@@ -65,7 +65,9 @@ export async function loadAndDestroy(context: TrialContext, rate: number): Promi
   const workload = new Workload({ ...context, topic: COPY.from, rate, producer, ledger: new Ledger(PAYLOAD_BYTES) })
   const commits = () => writers.written.filter(({ outcome }) => outcome === 'committed').length
   try {
-    await until(context, 'transactions to commit', () => commits() >= COMMITS_MIN)
+    // Each commit has its own deadline, because their rate depends on the machine.
+    for (let count = 1; count <= COMMITS_MIN; count++)
+      await until(context, 'a transaction to commit', () => commits() >= count)
     await killAndRestart(cluster.brokers[choose(cluster.brokers.length)]!)
     await until(context, 'tiered segments to leave the disks', async () => (await countColdOffsets(weir)) > 0)
     const input = await readValues(weir, COPY.from)

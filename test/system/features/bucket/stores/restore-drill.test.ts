@@ -11,12 +11,14 @@ describeOnStores('weir drill restore', (server) => {
     const { endpoint, env, url } = server()
     const bucket = ['--bucket', url, ...(endpoint === '' ? [] : ['--endpoint', endpoint])]
     const args = [builtPath('src/cli/main.ts'), 'drill', 'restore', ...options, ...bucket]
-    const { status } = spawnSync(process.execPath, args, {
+    const { status, stderr } = spawnSync(process.execPath, args, {
       env: { ...process.env, ...env },
-      stdio: 'inherit',
+      stdio: ['ignore', 'inherit', 'pipe'],
+      encoding: 'utf8',
       timeout: timeoutMs
     })
-    expect(status).to.equal(0)
+    process.stderr.write(stderr)
+    expect(status, stderr.trim().split('\n').slice(-3).join('\n')).to.equal(0)
   }
 
   it('restores a cluster that lost every node and disk under transactional load', () => {
