@@ -22,7 +22,8 @@ import { okStatus, statusOf } from '../../src/lib/rpc/status-codec.ts'
 import { methods } from '../../src/lib/rpc/protos.ts'
 import { dialBroker } from '../../src/lib/rpc/recipient.ts'
 
-const BROKER_TIMEOUT_MS = 2_000
+/** Includes a new connection to a busy broker, but ends before the SDK gives up its attempt. */
+const BROKER_TIMEOUT_MS = 4_000
 
 export interface ConfigDependencies {
   readonly network: Network
