@@ -253,14 +253,21 @@ export class ShareManager implements Shares, JobViews {
     return error === undefined ? ok(changed.value.outcome) : errFrom(asLeadershipFault(error))
   }
 
-  async redriveOldest(groupId: string, id: PartitionId, limit: number): ReturnType<Shares['redriveOldest']> {
+  async redriveOldest(
+    groupId: string,
+    id: PartitionId,
+    limit: number,
+    stepId?: number
+  ): ReturnType<Shares['redriveOldest']> {
     const found = this.#load(NODE, groupId, id, 'kafka')
     if (!found.ok) return found
     await found.value.whenLoaded(LOAD_TIMEOUT_MS)
     const { chunk, due, expired } = await found.value.deadJobs.prepareRedrive(limit)
-    const changed = await found.value.changeDeadJobs((jobs) => jobs.redriveOldest(limit, chunk, due))
+    const changed = await found.value.changeDeadJobs((jobs) =>
+      jobs.redriveSteps.once(stepId, () => ({ ...jobs.redriveOldest(limit, chunk, due), expired }))
+    )
     if (!changed.ok) return errFrom(asLeadershipFault(changed.fault))
-    return ok({ ...changed.value.outcome, expired, stored: changed.value.stored })
+    return ok({ ...changed.value.outcome, stored: changed.value.stored })
   }
 
   close(): void {

@@ -251,11 +251,13 @@ export interface Shares {
   ): Promise<Result<number>>
   /**
    * Sends back up to `limit` of the oldest indexed dead jobs, after removing the `expired` ones, whose letters have been
-   * deleted. The change is durable once `stored` resolves without an error.
+   * deleted. The change is durable once `stored` resolves without an error. A call with a recent `stepId` repeats
+   * that step's result.
    */
   redriveOldest(
     groupId: string,
     id: PartitionId,
-    limit: number
+    limit: number,
+    stepId?: number
   ): Promise<Result<Redriven & { readonly expired: number; readonly stored: Promise<Fault | undefined> }>>
 }

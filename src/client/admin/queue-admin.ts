@@ -107,7 +107,9 @@ export async function redriveQueue(
   let progressMs = cluster.nowMs
   try {
     while (cursor !== null && progress.redriven < limit && options.signal?.aborted !== true) {
-      const request = { group, cursor, limit: Math.min(limit - progress.redriven, STEP_RECORDS) }
+      // Without a limit, a partition that does not respond holds up no others.
+      const stepLimit = options.limit === undefined ? 0 : Math.min(limit - progress.redriven, STEP_RECORDS)
+      const request = { group, cursor, limit: stepLimit }
       const step = await callBroker(cluster, methods.queues.redriveQueue, request)
       cursor = step.cursor
       const remainingOffsets = offsetsIn(cursor)

@@ -1,8 +1,8 @@
 // Redrives the dead jobs that the partitions of a queue have indexed. The cursor holds a number of jobs for each
 // partition, whose leader sends back the oldest ones. A job that dies again is the newest, so every redrive ends.
 
-import type { Fault } from '../../../../src/lib/base/error-code.ts'
-import type { RedriveRange, SkippedDeadLetter } from '../../../../src/lib/rpc/messages.ts'
+import { ErrorCode, type Fault } from '../../../../src/lib/base/error-code.ts'
+import type { RedriveRange, RequeueResult, SkippedDeadLetter } from '../../../../src/lib/rpc/messages.ts'
 import { methods } from '../../../../src/lib/rpc/protos.ts'
 import { faultOf, statusOf } from '../../../../src/lib/rpc/status-codec.ts'
 import type { BrokerCaller, BrokerCalls } from '../../../cluster/broker-calls.ts'
@@ -34,26 +34,45 @@ export function indexRanges({ partitions }: QueueStates): readonly RedriveRange[
     .filter(({ endOffset }) => endOffset > 0)
 }
 
-/** Handles the leading index ranges, and moves their rest to the end, so that they do not hold up the others. */
+/** True if the leader may have sent jobs back without reporting them. */
+function isInDoubt(result: RequeueResult | Fault): boolean {
+  return 'status' in result
+    ? result.status?.code === ErrorCode.COORDINATOR_NOT_AVAILABLE
+    : result.code === ErrorCode.REQUEST_TIMED_OUT || result.code === ErrorCode.NETWORK_EXCEPTION
+}
+
+export interface IndexStep {
+  readonly ranges: readonly RedriveRange[]
+  readonly limit: number
+  /** False if `limit` is only the default size of a step. */
+  readonly isLimited: boolean
+  readonly redriveId: number | undefined
+}
+
+/**
+ * Handles the leading index ranges, and moves their rest to the end, so that they do not hold up the others. Under a limit,
+ * a range whose outcome is unknown stays in front, because the others could exceed that limit.
+ */
 export async function advanceIndexRanges(
   brokerCalls: BrokerCalls,
   { groupId: group, partitions }: QueueStates,
-  request: { readonly ranges: readonly RedriveRange[]; readonly limit: number },
+  request: IndexStep,
   caller: BrokerCaller
 ): Promise<StepResult> {
-  const sources = new Map(
-    partitions.filter(({ state }) => state && countDeadJobs(state) > 0).map((one) => [numberOf(one), one])
-  )
+  const { isLimited, limit, redriveId } = request
+  // A partition without dead jobs may still have the result of a step that has timed out.
+  const sources = new Map(partitions.filter(({ state }) => state).map((one) => [numberOf(one), one]))
   const ranges = request.ranges.filter(
     (one) => !isIndexRange(one) || (sources.has(one.partition) && one.offset < one.endOffset)
   )
   const shares = []
-  let left = request.limit
+  let left = limit
   for (const range of ranges) {
     if (left === 0 || !isIndexRange(range)) break
     const { partition, topic, topicId } = sources.get(range.partition)!
     const oldest = Math.min(left, range.endOffset - range.offset)
-    shares.push({ group, topic, topicId, partition, oldest, offsets: [], copies: [], forgotten: 0 })
+    const stepId = redriveId === undefined ? undefined : redriveId + range.offset
+    shares.push({ group, topic, topicId, partition, oldest, stepId, offsets: [], copies: [], forgotten: 0 })
     left -= oldest
   }
   const results = await brokerCalls.callLeaders(methods.replica.requeueShares, shares, caller)
@@ -63,18 +82,21 @@ export async function advanceIndexRanges(
     expiredOffsets: 0,
     skipped: [] as SkippedDeadLetter[]
   }
+  const inDoubt: RedriveRange[] = []
   let firstError: Fault | undefined
   for (const [index, result] of results.entries()) {
     const error = 'status' in result ? faultOf(result.status) : result
     const { deleted, expired, handled } = 'status' in result ? result : { deleted: [], expired: 0, handled: 0 }
     const rest = { ...ranges[index]!, offset: ranges[index]!.offset + handled + deleted.length + expired }
     const hasMore = error !== undefined || handled + deleted.length === shares[index]!.oldest
-    if (hasMore && rest.offset < rest.endOffset) step.ranges.push(rest)
+    const isKept = hasMore && rest.offset < rest.endOffset
+    if (isLimited && redriveId !== undefined && isInDoubt(result)) inDoubt.push(rest)
+    else if (isKept) step.ranges.push(rest)
     step.redriven += handled
     step.expiredOffsets += expired
     for (const { letterOffset: offset, letterPartition: partition } of deleted)
       step.skipped.push({ partition, offset, reason: 'record-deleted' })
-    firstError ??= error
+    if (isKept) firstError ??= error
   }
-  return { ...step, status: statusOf(firstError) }
+  return { ...step, ranges: [...inDoubt, ...step.ranges], status: statusOf(firstError) }
 }

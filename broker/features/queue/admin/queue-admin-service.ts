@@ -6,7 +6,7 @@ import { findTopic } from '../../../../src/lib/access/visible-topics.ts'
 import { ErrorCode, throwIf, valueOf, weirError } from '../../../../src/lib/base/error-code.ts'
 import { NODE } from '../../../../src/lib/base/principal.ts'
 import { OFFSETS_TOPIC } from '../../../../src/lib/metadata/topic-name.ts'
-import { unary, type Caller, type Handler, type Method } from '../../../../src/lib/ports.ts'
+import { unary, type Caller, type Handler, type Method, type Random } from '../../../../src/lib/ports.ts'
 import { topicByName } from '../../../../src/lib/metadata/image.ts'
 import type {
   CountUnfinishedJobsRequest,
@@ -30,6 +30,7 @@ const PARTITIONS_MAX = 10_000
 
 export interface QueueAdminDependencies extends CoordinatorRoutingDependencies, QueueDescriptionDependencies {
   readonly groups: GroupCoordinator
+  readonly random: Random
 }
 
 export function queueAdminService(deps: QueueAdminDependencies): readonly Handler[] {

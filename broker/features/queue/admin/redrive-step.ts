@@ -2,6 +2,7 @@
 
 import type { Access } from '../../../../src/lib/access/authorizer.ts'
 import type { MetadataImage } from '../../../../src/lib/metadata/image.ts'
+import type { Random } from '../../../../src/lib/ports.ts'
 import type { RedriveQueueResponse, RedriveRange } from '../../../../src/lib/rpc/messages.ts'
 import { okStatus } from '../../../../src/lib/rpc/status-codec.ts'
 import type { BrokerCalls } from '../../../cluster/broker-calls.ts'
@@ -13,6 +14,7 @@ export interface RedriveDependencies {
   readonly access: Access
   readonly brokerCalls: BrokerCalls
   readonly groups: GroupCoordinator
+  readonly random: Random
   image(): MetadataImage
   settingsOf(groupId: string, isWorkerQueue?: boolean): ShareGroupSettings
 }

@@ -53,11 +53,12 @@ export class Redrives {
         const change = { deadLetterTopic: topic.name, redriven, skipped: skipped.length }
         auditChange(access, principal, 'Queues/RedriveQueue', { name: group, request: change, fault: undefined })
       }
+      const redriveId = request.cursor?.redriveId || (this.#deps.random.uint32() + 1) * 2 ** 19
       return {
         ...result,
         ...(omitted && { status: statusOf(omitted) }),
         deadLetterTopic: topic.name,
-        cursor: ranges.length === 0 ? null : { topicId: topic.id, ranges }
+        cursor: ranges.length === 0 ? null : { topicId: topic.id, ranges, redriveId }
       }
     } finally {
       if (!isBusy) this.#running.delete(group)
@@ -78,7 +79,12 @@ export class Redrives {
       const letters = topic === NO_TOPIC ? [] : await scan.begin(!isBusy)
       return { ...NO_PROGRESS, ranges: [...letters, ...(this.#hasIndex ? indexRanges(queue) : [])] }
     }
-    const next = { ranges: cursor.ranges, limit: limit || LINK_ITEMS_MAX }
+    const next = {
+      ranges: cursor.ranges,
+      limit: limit || LINK_ITEMS_MAX,
+      isLimited: limit > 0,
+      redriveId: cursor.redriveId || undefined
+    }
     if (isBusy) return { ...NO_PROGRESS, ranges: next.ranges, status: statusOf(BUSY) }
     return next.ranges.slice(0, 1).some(isIndexRange)
       ? advanceIndexRanges(this.#deps.brokerCalls, queue, next, caller)
@@ -139,6 +145,9 @@ function checkRequest({ cursor, limit }: RedriveQueueRequest, topic: DeadLetterT
       'redrive again'
     )
   }
+  const { redriveId = 0 } = cursor
+  if (cursor.ranges.some(({ offset }) => !Number.isSafeInteger(redriveId + offset)))
+    throw weirError('INVALID_REQUEST', `invalid redrive id ${redriveId}`, 'pass the cursor of the last step unchanged')
   const { partitionCount } = topic
   if (
     cursor.ranges.length > partitionCount + INDEX_RANGES_MAX ||

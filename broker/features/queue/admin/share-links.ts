@@ -231,8 +231,8 @@ export async function requeueFound(
 }
 
 async function redriveOldest(shares: Shares, share: RequeuedShare, limit: number): Promise<RequeueResult> {
-  const { group, partition, topicId } = share
-  const done = await shares.redriveOldest(group, { topicId, partition }, Math.min(limit, LINK_ITEMS_MAX))
+  const { group, partition, stepId, topicId } = share
+  const done = await shares.redriveOldest(group, { topicId, partition }, Math.min(limit, LINK_ITEMS_MAX), stepId)
   const failure = done.ok ? await done.value.stored : done.fault
   if (!done.ok || failure !== undefined) return { ...NOTHING_REQUEUED, status: statusOf(failure) }
   const { expired, fault: error, offsets } = done.value

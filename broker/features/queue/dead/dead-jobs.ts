@@ -34,6 +34,7 @@ import {
 } from './due-times.ts'
 import { isIn, LetterIndex } from './letter-index.ts'
 import { UNAVAILABLE, type LetterSource, type LetterTopics, type StoredLetter } from './letter-topics.ts'
+import { RedriveSteps } from './redrive-steps.ts'
 import { CHUNK_ENTRIES, FIRST_CHUNK_PAGE, SpilledIndex, type OpenChunk } from './spilled-index.ts'
 
 export interface DeadJobsDependencies {
@@ -80,6 +81,7 @@ export class DeadJobs {
   readonly #blocking: BlockedKeys
   /** The jobs that were sent back, or that release 0.4 copied before compaction. They hold their letters until they finish. */
   readonly redriven: LetterIndex
+  readonly redriveSteps = new RedriveSteps()
   /** Maps the last offset of a range to its first one, for ranges that are known to contain only redriven jobs. */
   readonly #redrivenRanges = new Map<number, number>()
   #unindexed = 0

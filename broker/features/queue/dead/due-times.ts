@@ -41,7 +41,7 @@ export const MORE_TO_READ = fault('REQUEST_TIMED_OUT', 'the next dead jobs have 
 export const DUE_NOW: DueTimes = { of: () => 0, fault: MORE_TO_READ }
 /** After this long, the remaining jobs are left to the next step of the redrive. */
 const READ_MS = 1_000
-/** A lease lasts at least 14 s, and a commit fails after 5 s. So a redrive that succeeds has committed within its lease. */
+/** A lease lasts at least 14 s, and a commit fails after 5 s. So an attempt that succeeds has committed within its lease. */
 const LEASE_USE_MS = 5_000
 
 /** Makes the jobs that have been read due at once. */
