@@ -2,9 +2,9 @@
 
 import { sleep } from '../../src/lib/base/async.ts'
 import { WeirError } from '../../src/lib/base/error-code.ts'
+import { isInternalTopic } from '../../src/lib/metadata/coordinator-topic.ts'
 import { partitionLosses } from '../../src/lib/metadata/data-loss.ts'
 import type { MetadataImage } from '../../src/lib/metadata/image.ts'
-import { OFFSETS_TOPIC } from '../../src/lib/metadata/topic-name.ts'
 import { NetworkError, type Timers } from '../../src/lib/ports.ts'
 import type { MissingRecords } from '../../src/lib/rpc/messages.ts'
 import { methods } from '../../src/lib/rpc/protos.ts'
@@ -55,11 +55,11 @@ export function createMissingRecordsReporter(deps: {
   }
 }
 
-/** A group coordinator would present its queues as complete until its own metadata shows its loss. */
+/** A coordinator would treat its state as complete until its own metadata shows its loss. */
 function isUnseenByCoordinator(image: MetadataImage, brokerId: number, report: MissingRecords): boolean {
   const { fromOffset, leaderEpoch, partition, toOffset, topicId } = report
   const topic = image.topics.get(topicId)
-  const state = topic?.name === OFFSETS_TOPIC ? topic.partitions[partition] : undefined
+  const state = topic !== undefined && isInternalTopic(image, topic.name) ? topic.partitions[partition] : undefined
   if (state?.leader !== brokerId || state.leaderEpoch !== leaderEpoch || report.discarded === true) return false
   return !partitionLosses(image, topicId, partition).some(
     (loss) => loss.leaderEpoch === leaderEpoch && loss.fromOffset <= fromOffset && loss.toOffset >= toOffset

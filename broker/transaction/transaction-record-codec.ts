@@ -33,7 +33,8 @@ const VALUE = {
   transactionStartTimestampMs: int64,
   clientTransactionVersion: int16.from(1).tagged(2),
   lastProducerEpoch: int16.from(1).tagged(4),
-  provisionalSinceMs: int64.from(1).tagged(WEIR_TAG)
+  provisionalSinceMs: int64.from(1).tagged(WEIR_TAG),
+  lossEpoch: int32.from(1).tagged(WEIR_TAG + 1)
 }
 
 export const transactionCodec: RecordCodec<TransactionRecord> = {
@@ -75,7 +76,8 @@ export const transactionCodec: RecordCodec<TransactionRecord> = {
         bumpsEpoch: (fields.clientTransactionVersion ?? 0) >= EPOCH_BUMP_VERSION,
         lastUpdateMs: fields.transactionLastUpdateTimestampMs,
         startMs: fields.transactionStartTimestampMs,
-        ...(fields.provisionalSinceMs !== undefined && { provisionalSinceMs: fields.provisionalSinceMs })
+        ...(fields.provisionalSinceMs !== undefined && { provisionalSinceMs: fields.provisionalSinceMs }),
+        ...(fields.lossEpoch !== undefined && { lossEpoch: fields.lossEpoch })
       }
     })
   }
@@ -111,7 +113,8 @@ function fieldsOf(state: TransactionState): Readonly<Record<string, unknown>> {
     transactionStartTimestampMs: state.startMs,
     clientTransactionVersion: state.bumpsEpoch ? EPOCH_BUMP_VERSION : undefined,
     lastProducerEpoch: state.previousEpoch,
-    provisionalSinceMs: state.provisionalSinceMs
+    provisionalSinceMs: state.provisionalSinceMs,
+    lossEpoch: state.lossEpoch
   }
 }
 

@@ -25,7 +25,7 @@ export interface TransactionState {
   readonly producerEpoch: number
   /** The epoch before the last bump, with which the producer may still initialize again. A new instance unsets it. */
   readonly previousEpoch?: number | undefined
-  /** The previous producer id, which ran out of epochs and was replaced by `producerId`. */
+  /** The previous producer id, which was replaced by `producerId`. */
   readonly previousProducerId: number
   /** The producer id that will replace `producerId` when the transaction completes. */
   readonly nextProducerId: number
@@ -39,6 +39,8 @@ export interface TransactionState {
   readonly startMs: number
   /** The time at which the id was registered, if it was provisional then (see id-limit.ts). */
   readonly provisionalSinceMs?: number | undefined
+  /** The shard's last loss epoch when the latest producer id was assigned. Undefined if there was none. */
+  readonly lossEpoch?: number | undefined
 }
 
 export interface TransactionRecord {

@@ -9,7 +9,9 @@ import { supports } from '../../src/lib/base/features.ts'
 import type { ProducerIdAndEpoch } from '../../src/lib/base/producer-id-and-epoch.ts'
 import type { TopicPartition } from '../../src/lib/base/topic-partition.ts'
 import type { MetadataChanges } from '../../src/lib/metadata/changes.ts'
+import { fencingLossEpoch, lossEpochs } from '../../src/lib/metadata/data-loss.ts'
 import type { MetadataImage } from '../../src/lib/metadata/image.ts'
+import { TRANSACTIONS_TOPIC } from '../../src/lib/metadata/topic-name.ts'
 import type { IdAdmission, LimitedShard } from '../coordinator/id-limit.ts'
 import type { Shard, ShardContext, ShardWrite } from '../coordinator/shard.ts'
 import { CommitGate, type CommitHold } from './commit-gate.ts'
@@ -22,11 +24,16 @@ import {
   prepareComplete,
   prepareEndTxn,
   checkNotCompleting,
+  checkProducer,
   producerFenced,
   hasUsableEpoch,
   hasPartition,
   prepareIncrementEpoch,
-  isEpochExhausted,
+  isCommitInDoubt,
+  isCurrentProducer,
+  isExpectedProducer,
+  mayHaveLostEpochs,
+  needsNewProducerId,
   prepareAddPartitions,
   initialState,
   producerOf,
@@ -76,6 +83,15 @@ export class TransactionShard implements Shard<TransactionRecord> {
 
   get capacity(): LimitedShard {
     return this.#transactions
+  }
+
+  /** The leader epoch of the last possible loss of this shard's records. */
+  get #lossEpoch(): number | undefined {
+    return lossEpochs(this.#context.image(), this.#topicId, this.#context.partition).at(-1)
+  }
+
+  get #topicId(): string {
+    return this.#context.image().topicIdByName.get(TRANSACTIONS_TOPIC) ?? ''
   }
 
   // ---- shard ------------------------------------------------------------------------------------------------
@@ -255,8 +271,9 @@ export class TransactionShard implements Shard<TransactionRecord> {
   /** Writes the new state. If the append fails, `transaction.state` is unchanged when this call returns. */
   #save(transaction: TransactionEntry, next: TransactionState): ShardWrite {
     const { id, state: before } = transaction
+    const hasNewId = producerOf(next).producerId !== producerOf(before).producerId
     // An eviction fences only the current producer id, so an id that has had another one must stay.
-    const state = next.producerId === before.producerId ? next : { ...next, provisionalSinceMs: undefined }
+    const state = hasNewId ? { ...next, provisionalSinceMs: undefined, lossEpoch: this.#lossEpoch } : next
     const write = this.#context.write([{ transactionalId: id, value: state }])
     if (write.isAppended) {
       if (state.status === 'Ongoing' && before.status !== 'Ongoing') transaction.beganAt = this.#context.image().offset
@@ -298,42 +315,38 @@ export class TransactionShard implements Shard<TransactionRecord> {
     }
     const transaction = this.#transactions.use(id)
     if (transaction === undefined) return this.#registerTransactionalId(id, timeoutMs, expected)
-    if (transaction.state.status === 'Ongoing' && isExpectedProducer(transaction, expected)) {
+    if (transaction.state.status === 'Ongoing' && isExpectedProducer(transaction.state, expected)) {
       const written = await this.#abort(transaction)
       if (!written.ok) return written
     }
     await this.#awaitCompletion(transaction)
     const { state } = transaction
-    if (!isExpectedProducer(transaction, expected)) return errFrom(producerFenced(expected!, state))
+    if (!isExpectedProducer(state, expected)) return errFrom(producerFenced(expected!, state))
     const concurrent = checkNotCompleting(state)
     if (concurrent !== undefined) return errFrom(concurrent)
     if (state.status === 'Ongoing')
       return err('CONCURRENT_TRANSACTIONS', 'another producer is concurrently using this transactional id', 'retry')
+    const isUsable = hasUsableEpoch(state) && !mayHaveLostEpochs(state, this.#lossEpoch)
     // The epoch has already been bumped, either by the abort or by an earlier attempt whose response was lost.
-    if (
-      expected?.producerId === state.producerId &&
-      expected.producerEpoch !== state.producerEpoch &&
-      hasUsableEpoch(state)
-    ) {
+    if (expected !== undefined && !isCurrentProducer(state, expected) && isUsable) {
       const isReady = state.status === 'Empty' && state.timeoutMs === timeoutMs
       return this.#producerAfter(
         isReady
           ? this.#context.readBarrier()
           : this.#save(transaction, {
-              ...prepareIncrementEpoch(state, timeoutMs, this.#context.clock.wallMs(), undefined, true),
-              producerEpoch: state.producerEpoch,
-              previousEpoch: state.previousEpoch
+              ...prepareIncrementEpoch(state, timeoutMs, this.#context.clock.wallMs(), undefined, expected),
+              producerEpoch: state.producerEpoch
             }).replication,
         transaction
       )
     }
-    const newId = isEpochExhausted(state) ? await this.#deps.newProducerId() : ok(undefined)
+    const newId = needsNewProducerId(state, this.#lossEpoch) ? await this.#deps.newProducerId() : ok(undefined)
     if (!newId.ok) return newId
     if (transaction.state !== state)
       return err('CONCURRENT_TRANSACTIONS', 'another producer is concurrently using this transactional id', 'retry')
     const { replication } = this.#save(
       transaction,
-      prepareIncrementEpoch(state, timeoutMs, this.#context.clock.wallMs(), newId.value, expected !== undefined)
+      prepareIncrementEpoch(state, timeoutMs, this.#context.clock.wallMs(), newId.value, expected)
     )
     return this.#producerAfter(replication, transaction)
   }
@@ -354,6 +367,7 @@ export class TransactionShard implements Shard<TransactionRecord> {
     const isProvisional = supports(this.#context.image(), 'idEviction') && limit.isCrowded(false)
     const value = {
       ...initialState(newId.value, timeoutMs, nowMs),
+      lossEpoch: this.#lossEpoch,
       ...(isProvisional && { provisionalSinceMs: nowMs })
     }
     const written = await this.#context.write([{ transactionalId: id, value }]).replication
@@ -399,8 +413,9 @@ export class TransactionShard implements Shard<TransactionRecord> {
     topicPartition: TopicPartition
   ): Promise<Fault | undefined> {
     const state = this.#transactions.get(id)?.state
-    if (state?.producerId !== producer.producerId) return unknownProducer(id)
-    if (state.producerEpoch !== producer.producerEpoch) return producerFenced(producer, state)
+    if (state === undefined) return unknownProducer(id)
+    const error = checkProducer(id, state, producer)
+    if (error !== undefined) return error
     if (state.status !== 'Ongoing' || !hasPartition(state, topicPartition)) {
       return (
         checkNotCompleting(state) ??
@@ -444,17 +459,39 @@ export class TransactionShard implements Shard<TransactionRecord> {
     const transaction = this.#transactions.use(id)
     if (transaction === undefined) return errFrom(unknownProducer(id))
     await this.#awaitCompletion(transaction)
-    const { state } = transaction
-    const nextId = end.bumpsEpoch && isEpochExhausted(state) ? await this.#deps.newProducerId() : ok(undefined)
-    if (!nextId.ok) return nextId
+    const needsNewId = () => end.bumpsEpoch && needsNewProducerId(transaction.state, this.#lossEpoch)
+    const newId = needsNewId() ? await this.#deps.newProducerId() : ok(undefined)
+    if (!newId.ok) return newId
+    const fencingEpoch = fencingLossEpoch(this.#context.image(), this.#topicId, this.#context.partition)
+    if (isCommitInDoubt(transaction.state, end, fencingEpoch)) return this.#rejectCommit(transaction, end)
     const aborting = end.isCommitted ? this.#abortIfRolledBack(transaction) : undefined
     const aborted = aborting && (await aborting)
     if (aborted?.ok === false) return aborted
-    const next = prepareEndTxn(id, transaction.state, end, this.#context.clock.wallMs(), nextId.value)
+    // Another attempt of this request may have replaced the id in the meantime.
+    const nextId = needsNewId() ? newId.value : undefined
+    const next = prepareEndTxn(id, transaction.state, end, this.#context.clock.wallMs(), nextId)
     if (!next.ok) return next
     return this.#producerAfter(
       next.value === transaction.state ? this.#context.readBarrier() : this.#save(transaction, next.value).replication,
       transaction
+    )
+  }
+
+  /** Aborts the known part of a transaction whose other partitions, or whose outcome, may be in lost records. */
+  async #rejectCommit(transaction: TransactionEntry, end: EndTxnRequest): Promise<Result<never>> {
+    const { id, state } = transaction
+    this.#context.logger.warn('rejecting the commit of a transaction whose state may be lost', {
+      transactionalId: id,
+      producerId: end.producerId
+    })
+    if (state.status === 'Ongoing' && isCurrentProducer(state, end)) {
+      const aborted = await this.#abort(transaction)
+      if (!aborted.ok) return aborted
+    }
+    return err(
+      end.fencesIfAborted === true ? 'PRODUCER_FENCED' : 'INVALID_TXN_STATE',
+      `the outcome of the transaction is unknown, because ${TRANSACTIONS_TOPIC} has lost records`,
+      'check whether the records were committed before you send them again'
     )
   }
 
@@ -510,16 +547,4 @@ export function unknownId(id: string): Fault {
     `transactional id ${JSON.stringify(id.slice(0, 249))} does not exist`,
     'run `weir transaction list` to see all transactional ids'
   )
-}
-
-/**
- * Returns true if `expected` is undefined, or is the current or the immediately preceding producer id and epoch. Once a
- * transaction is open, the producer knows the current ones, so a request with the preceding ones is stale.
- */
-function isExpectedProducer({ state }: TransactionEntry, expected: ProducerIdAndEpoch | undefined): boolean {
-  if (expected === undefined) return true
-  const { producerEpoch, producerId } = expected
-  if (state.status === 'Ongoing') return producerId === state.producerId && producerEpoch === state.producerEpoch
-  if (producerId !== state.producerId) return producerId === state.previousProducerId
-  return producerEpoch === state.producerEpoch || producerEpoch === state.previousEpoch
 }

@@ -38,6 +38,16 @@ export function checkNotCompleting({ status }: TransactionState): Fault | undefi
   return status === 'PrepareAbort' ? concurrentTransaction('aborted') : undefined
 }
 
+/**
+ * Returns an error unless `producer` is the current one. The next producer id gets CONCURRENT_TRANSACTIONS until the
+ * markers are written.
+ */
+export function checkProducer(id: string, state: TransactionState, producer: ProducerIdAndEpoch): Fault | undefined {
+  if (isNextProducer(state, producer)) return checkNotCompleting(state)
+  if (producer.producerId !== state.producerId) return unknownProducer(id)
+  return producer.producerEpoch === state.producerEpoch ? undefined : producerFenced(producer, state)
+}
+
 export function initialState(producerId: number, timeoutMs: number, nowMs: number): TransactionState {
   return {
     producerId,
@@ -53,8 +63,16 @@ export function initialState(producerId: number, timeoutMs: number, nowMs: numbe
   }
 }
 
-export function isEpochExhausted({ producerEpoch }: TransactionState): boolean {
-  return producerEpoch >= EPOCH_MAX
+/**
+ * True if the records that the log lost in leader epoch `lossEpoch` may have assigned further epochs of the producer id.
+ * If one were assigned again, partitions would acknowledge the new batches as duplicates of the old ones.
+ */
+export function mayHaveLostEpochs(state: TransactionState, lossEpoch: number | undefined): boolean {
+  return (lossEpoch ?? -1) > (state.lossEpoch ?? -1)
+}
+
+export function needsNewProducerId(state: TransactionState, lossEpoch: number | undefined): boolean {
+  return state.producerEpoch >= EPOCH_MAX || mayHaveLostEpochs(state, lossEpoch)
 }
 
 /** Returns true if the epoch is at most `EPOCH_MAX`. Higher epochs are reserved for transaction markers. */
@@ -67,24 +85,24 @@ function bumpedEpoch({ producerEpoch }: TransactionState): Pick<TransactionState
 }
 
 /**
- * Returns the state with the next epoch, or with producer id `newId` and epoch 0 if the epochs are exhausted.
- * `isSameInstance` is false for a new producer instance, which fences all earlier ones.
+ * Returns the state with the next epoch, or with producer id `newId` and epoch 0 if `newId` is defined.
+ * `previous` is what the requesting instance has now. It is undefined for a new instance, which fences all earlier ones.
  */
 export function prepareIncrementEpoch(
   state: TransactionState,
   timeoutMs: number,
   nowMs: number,
   newId: number | undefined,
-  isSameInstance: boolean
+  previous: ProducerIdAndEpoch | undefined
 ): TransactionState {
   const producer =
     newId === undefined ? { producerEpoch: state.producerEpoch + 1 } : { producerId: newId, producerEpoch: 0 }
-  const previousId = newId === undefined ? state.previousProducerId : state.producerId
+  const keepsPreviousId = newId === undefined && previous !== undefined
   return {
     ...state,
     ...producer,
-    previousEpoch: isSameInstance ? state.producerEpoch : undefined,
-    previousProducerId: isSameInstance ? previousId : -1,
+    previousEpoch: previous?.producerEpoch,
+    previousProducerId: keepsPreviousId ? state.previousProducerId : (previous?.producerId ?? -1),
     nextProducerId: -1,
     timeoutMs,
     status: 'Empty',
@@ -103,9 +121,7 @@ export function prepareAddPartitions(
   topicPartitions: readonly TopicPartition[],
   nowMs: number
 ): Result<TransactionState> {
-  if (producer.producerId !== state.producerId) return errFrom(unknownProducer(id))
-  if (producer.producerEpoch !== state.producerEpoch) return errFrom(producerFenced(producer, state))
-  const error = checkNotCompleting(state)
+  const error = checkProducer(id, state, producer) ?? checkNotCompleting(state)
   if (error !== undefined) return errFrom(error)
   const isOpen = state.status === 'Ongoing'
   const missing = isOpen
@@ -157,7 +173,7 @@ export interface EndTxnRequest extends ProducerIdAndEpoch {
 
 /**
  * Returns the state after a commit or abort request. Returns `state` itself if the request is a retry and the original
- * request has already completed. `nextId` is the new producer id to use if the epochs are exhausted.
+ * request has already completed. `nextId` is the new producer id to use, if one is needed.
  */
 export function prepareEndTxn(
   id: string,
@@ -168,8 +184,8 @@ export function prepareEndTxn(
 ): Result<TransactionState> {
   const { isCommitted, bumpsEpoch } = end
   const isRetry = bumpsEpoch && isPreviousProducer(state, end)
-  if (!isRetry && end.producerId !== state.producerId) return errFrom(unknownProducer(id))
-  if (!isRetry && end.producerEpoch !== state.producerEpoch) return errFrom(producerFenced(end, state))
+  const error = isRetry ? undefined : checkProducer(id, state, end)
+  if (error !== undefined) return errFrom(error)
   // A request with the previous epoch is a retry only if EndTxn bumped the epoch and no new transaction has started.
   // Otherwise the producer has been fenced.
   if (isRetry && !state.bumpsEpoch) return errFrom(producerFenced(end, state))
@@ -183,14 +199,15 @@ export function prepareEndTxn(
     return ok({ ...state, ...next, status: prepared, bumpsEpoch, lastUpdateMs: nowMs })
   }
   if (state.status === prepared) return errFrom(checkNotCompleting(state)!)
-  // If the coordinator's abort raised the epoch to its maximum, the producer needs a new producer id to continue.
-  const needsNewId = isRetry && state.status === 'CompleteAbort' && !hasUsableEpoch(state)
+  // The coordinator's abort may have reached an epoch that is reserved or was assigned before. `EPOCH_MAX` is still usable.
+  const needsNewId =
+    isRetry && state.status === 'CompleteAbort' && nextId !== undefined && state.producerEpoch !== EPOCH_MAX
   if (state.status === complete && (isRetry || !bumpsEpoch) && !needsNewId) return ok(state)
   // Aborting an empty transaction needs no markers, but bumps the epoch because the producer resets its sequences.
   const isIdle = checkNotCompleting(state) === undefined
   if (bumpsEpoch && (!isRetry || needsNewId) && !isCommitted && isIdle) {
     return ok({
-      ...prepareIncrementEpoch(state, state.timeoutMs, nowMs, nextId, true),
+      ...prepareIncrementEpoch(state, state.timeoutMs, nowMs, nextId, end),
       status: 'CompleteAbort',
       bumpsEpoch,
       startMs: nowMs
@@ -202,11 +219,47 @@ export function prepareEndTxn(
   )
 }
 
+/**
+ * True if `end` commits a transaction that may have other partitions in the records that were lost in `lossEpoch`. Only an
+ * epoch bump proves that it repeats a known commit, because the lost records may hold the entire transaction.
+ */
+export function isCommitInDoubt(state: TransactionState, end: EndTxnRequest, lossEpoch: number): boolean {
+  if (!end.isCommitted || !mayHaveLostEpochs(state, lossEpoch)) return false
+  const isCommitted = state.status === 'PrepareCommit' || state.status === 'CompleteCommit'
+  return !(isCommitted && state.bumpsEpoch && end.bumpsEpoch && isPreviousProducer(state, end))
+}
+
 /** Returns true if the given id and epoch are the ones that the producer had before the last epoch bump. */
-function isPreviousProducer(state: TransactionState, { producerEpoch, producerId }: ProducerIdAndEpoch): boolean {
-  return producerId === state.producerId
-    ? producerEpoch === state.producerEpoch - 1
-    : producerId === state.previousProducerId && producerEpoch === EPOCH_MAX && state.producerEpoch === 0
+function isPreviousProducer(state: TransactionState, producer: ProducerIdAndEpoch): boolean {
+  return producer.producerId === state.producerId
+    ? producer.producerEpoch === state.producerEpoch - 1
+    : isReplacedProducer(state, producer)
+}
+
+/** Returns true if the given id and epoch are the ones that the producer had just before it got a new id. */
+function isReplacedProducer(state: TransactionState, { producerEpoch, producerId }: ProducerIdAndEpoch): boolean {
+  const isLastEpoch = producerEpoch === EPOCH_MAX || producerEpoch === state.previousEpoch
+  return producerId === state.previousProducerId && isLastEpoch && state.producerEpoch === 0
+}
+
+function isNextProducer({ nextProducerId }: TransactionState, producer: ProducerIdAndEpoch): boolean {
+  return nextProducerId >= 0 && producer.producerId === nextProducerId && producer.producerEpoch === 0
+}
+
+export function isCurrentProducer(state: TransactionState, { producerEpoch, producerId }: ProducerIdAndEpoch): boolean {
+  return producerId === state.producerId && producerEpoch === state.producerEpoch
+}
+
+/**
+ * Returns true if `expected` is undefined, or is the current, next or immediately preceding producer id and epoch. Once
+ * a transaction is open, the producer knows the current ones, so a request with the preceding ones is stale.
+ */
+export function isExpectedProducer(state: TransactionState, expected: ProducerIdAndEpoch | undefined): boolean {
+  if (expected === undefined || isCurrentProducer(state, expected) || isNextProducer(state, expected)) return true
+  if (state.status === 'Ongoing') return false
+  return expected.producerId === state.producerId
+    ? expected.producerEpoch === state.previousEpoch
+    : isReplacedProducer(state, expected)
 }
 
 /** Returns the state after the markers have been written to all partitions. */

@@ -13,6 +13,7 @@ import {
   LeadershipCheck,
   type LeadershipCheckDependencies
 } from '../replica/replication/leadership-check.ts'
+import { isReportingLoss } from '../replica/recovery/own-loss.ts'
 import type { Partition } from '../replica/partition.ts'
 
 /** The timeout for asking another broker for its leader epoch. */
@@ -27,6 +28,13 @@ export function createCoordinatorLog(partition: Partition, deps: LeadershipCheck
   if (leader !== undefined) partition.watchers.add({ lost: log.appends.keepReady() })
   const checkCanAppend = (): Fault | undefined => {
     if (leader === undefined || partition.leader !== leader) return NOT_LEADER
+    // Until the metadata shows the loss, the coordinator could reuse the ids and epochs of the lost records.
+    if (isReportingLoss(partition)) {
+      return fault(
+        'NOT_ENOUGH_REPLICAS',
+        `the active controller has not recorded the data loss of ${partition.topic}-${index} yet; nothing was written`
+      )
+    }
     if (leader.hasMinIsr && leader.canPark) return undefined
     return fault(
       'NOT_ENOUGH_REPLICAS',

@@ -318,7 +318,7 @@ function listPartitions(
 
 /** Omits deleted topics, and leaderless partitions, which are reported as offline. */
 function toLogConflicts(image: MetadataImage, conflicts: readonly StoredConflict[]): LogConflict[] {
-  return conflicts.flatMap(({ topicId, ...conflict }) => {
+  return conflicts.flatMap(({ leaderEpoch: _leaderEpoch, topicId, ...conflict }) => {
     const topic = image.topics.get(topicId)
     const leader = topic?.partitions[conflict.partition]?.leader ?? -1
     return topic === undefined || leader === -1 ? [] : [{ topic: topic.name, leader, ...conflict }]

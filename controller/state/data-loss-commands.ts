@@ -12,8 +12,9 @@ import {
   type DataLoss,
   type LossFilter
 } from '../../src/lib/metadata/data-loss.ts'
-import type { MetadataImage } from '../../src/lib/metadata/image.ts'
+import type { MetadataImage, PartitionImage } from '../../src/lib/metadata/image.ts'
 import type { MetadataRecord } from '../../src/lib/metadata/records.ts'
+import { TRANSACTIONS_TOPIC } from '../../src/lib/metadata/topic-name.ts'
 import { accept, type CommandResult } from './command-result.ts'
 
 /** At this limit, the oldest loss of a partition also covers all earlier ones. */
@@ -28,7 +29,7 @@ const OTHER_DELETED_TOPICS = {
   ...{ fromOffset: -1, toOffset: -1, brokerId: -1, acknowledged: false }
 }
 
-export type LossReport = Omit<DataLoss, 'topic' | 'acknowledged'>
+export type LossReport = Omit<DataLoss, 'topic' | 'fencesProducers' | 'acknowledged'>
 
 /**
  * Returns the records that add a loss or widen its offsets, which also reopens it. Returns none if the report adds
@@ -38,7 +39,8 @@ export function lossRecords(image: MetadataImage, report: LossReport): MetadataR
   const { topicId, partition, leaderEpoch, fromOffset, toOffset } = report
   const topic = image.topics.get(topicId)
   if (topic?.partitions[partition] === undefined || (toOffset >= 0 && toOffset <= Math.max(fromOffset, 0))) return []
-  const loss: DataLoss = { ...report, topic: topic.name, acknowledged: false }
+  const fencesProducers = topic.name === TRANSACTIONS_TOPIC && !isOnlyUnverified(topic.partitions[partition], report)
+  const loss: DataLoss = { ...report, topic: topic.name, fencesProducers, acknowledged: false }
   const known = partitionLosses(image, topicId, partition)
   const isFull = known.length >= PARTITION_LOSSES_MAX
   const same =
@@ -54,6 +56,11 @@ export function lossRecords(image: MetadataImage, report: LossReport): MetadataR
   return [...stored.map(storeLossRecord), removeLossRecord(oldest)]
 }
 
+/** True if the report says only that an election could not be verified, which happens without any disk fault. */
+function isOnlyUnverified({ unverified }: PartitionImage, { cause, leaderEpoch, toOffset }: LossReport): boolean {
+  return cause === 'disk-fault' && toOffset < 0 && leaderEpoch === unverified?.leaderEpoch
+}
+
 /** Returns `loss`, widened to the known offsets of `other`. */
 function merge(loss: DataLoss, other: DataLoss): DataLoss {
   const starts = [loss.fromOffset, other.fromOffset].filter((offset) => offset >= 0)
@@ -61,6 +68,7 @@ function merge(loss: DataLoss, other: DataLoss): DataLoss {
     ...loss,
     fromOffset: starts.length === 0 ? -1 : Math.min(...starts),
     toOffset: Math.max(loss.toOffset, other.toOffset),
+    fencesProducers: loss.fencesProducers === true || other.fencesProducers === true,
     acknowledged: loss.acknowledged && other.acknowledged
   }
 }

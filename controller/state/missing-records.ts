@@ -101,7 +101,9 @@ function conflictRecords(
   const stored = partitionConflicts(image, topicId, partition).find((one) => one.brokerId === brokerId)
   if (outcome === 'lost' && stored !== undefined && toOffset >= stored.toOffset) return [removeConflictRecord(stored)]
   if (outcome !== 'conflict' || (stored?.fromOffset === fromOffset && stored.toOffset === toOffset)) return []
-  return [storeConflictRecord({ topicId, partition, brokerId, fromOffset, toOffset })]
+  const state = partitionOf(image, topicId, partition)!
+  const { leaderEpoch } = state.unverified?.uncompared.includes(brokerId) === true ? state.unverified : state
+  return [storeConflictRecord({ topicId, partition, brokerId, fromOffset, toOffset, leaderEpoch })]
 }
 
 /** Returns no records if the loss is already recorded, or if another replica still keeps the records. */

@@ -456,7 +456,7 @@ groups:
         annotations:
           summary: A transaction has blocked consumers for longer than any timeout allows.
           description: read_committed consumers of a partition on {{ $labels.instance }} cannot advance.
-          next_step: Find the producer with `weir topic describe`, and abort it with `weir transaction abort`.
+          next_step: Find the producer with `weir explain TOPIC`, and abort it with `weir transaction abort`.
           runbook: docs/operations.md#open-and-hanging-transactions
 
   - name: weir-storage

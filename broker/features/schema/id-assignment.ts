@@ -1,6 +1,6 @@
 // Chooses the id of a new schema.
 
-import { partitionLosses } from '../../../src/lib/metadata/data-loss.ts'
+import { lossEpochs } from '../../../src/lib/metadata/data-loss.ts'
 import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
 import { SCHEMA_ID_GAP } from '../../../src/lib/metadata/schema-registry.ts'
 import { SCHEMAS_TOPIC } from '../../../src/lib/metadata/topic-name.ts'
@@ -34,7 +34,7 @@ export function reopenGap({ gaps, highestId }: RegistryState, image: MetadataIma
 /**
  * Returns the next id, and the records that must be in the same batch as its schema.
  *
- * After a restore, an unclean election or the end of mirroring, records may carry ids that the log does not have. Each
+ * After a restore, a possible loss or the end of mirroring, records may carry ids that the log does not have. Each
  * such event therefore leaves a gap. The metadata counts the events, and the log stores which ones it accounts for. If
  * that record is lost too, the next gap is wider.
  */
@@ -44,8 +44,8 @@ export function assignId(
   wallMs: number
 ): { readonly id: number; readonly records: readonly RegistryRecord[] } {
   const skips = image.schemaIdSkips ?? 0
-  const losses = partitionLosses(image, image.topicIdByName.get(SCHEMAS_TOPIC) ?? '', 0).filter(
-    ({ leaderEpoch }) => leaderEpoch > gaps.lossEpoch
+  const losses = lossEpochs(image, image.topicIdByName.get(SCHEMAS_TOPIC) ?? '', 0).filter(
+    (epoch) => epoch > gaps.lossEpoch
   )
   const id = highestId + 1 + gapOf(Math.max(skips - gaps.skips, 0) + losses.length, wallMs)
   if (id > INT32_MAX) {
@@ -54,6 +54,6 @@ export function assignId(
       `the next schema id would be ${id}, the limit is ${INT32_MAX}; use IMPORT mode to choose an unused id`
     )
   }
-  const lossEpoch = losses.at(-1)?.leaderEpoch ?? gaps.lossEpoch
+  const lossEpoch = losses.at(-1) ?? gaps.lossEpoch
   return { id, records: skips === gaps.skips && losses.length === 0 ? [] : [{ kind: 'gaps', skips, lossEpoch }] }
 }

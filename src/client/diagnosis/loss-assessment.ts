@@ -2,7 +2,7 @@
 
 import { BACKUP_DAMAGE, conflictText, jobLossText, lossText, STATE_LOSS_WARNING } from '../../lib/base/loss-text.ts'
 import { shellWord } from '../../lib/base/shell-word.ts'
-import { OFFSETS_TOPIC } from '../../lib/metadata/topic-name.ts'
+import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../lib/metadata/topic-name.ts'
 import { classify } from '../findings/catalog.ts'
 import type { DataLoss, Finding, JobLoss, LogConflict } from '../types.ts'
 import { groupBy } from './findings.ts'
@@ -57,6 +57,12 @@ function lossFinding(losses: readonly DataLoss[]): Finding {
   if (topic === OFFSETS_TOPIC) {
     texts.push(STATE_LOSS_WARNING)
     steps.push('Start the workers of every queue.')
+  }
+  if (topic === TRANSACTIONS_TOPIC) {
+    steps.push(
+      'Restart the transactional producers. Run `weir explain TOPIC` for each topic that they write to, and for ' +
+        `${OFFSETS_TOPIC}, and abort the transactions that no coordinator lists.`
+    )
   }
   return {
     ...classify('data-loss'),

@@ -41,8 +41,9 @@ export interface TransactionalProducer extends AsyncDisposable {
    * of `run` after the commit. Rejects with the error that `run` threw or that made the transaction fail. A producer
    * can run only one transaction at a time.
    *
-   * After REQUEST_TIMED_OUT, the transaction may have been committed. After PRODUCER_FENCED, another producer has taken
-   * over the transactional id, and this producer can no longer be used.
+   * After REQUEST_TIMED_OUT, the transaction may have been committed, as it may after any error if the cluster reports
+   * a data loss in `__transaction_state`. After PRODUCER_FENCED, another producer has taken over the transactional id,
+   * and this producer can no longer be used.
    */
   transaction<T>(run: (transaction: Transaction) => T | Promise<T>): Promise<T>
   /** Closes the producer and aborts its open transaction, if any. */

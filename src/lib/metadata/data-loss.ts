@@ -5,7 +5,8 @@
 // none applies them, and no admin request can describe or alter them.
 
 import { getOrCreate } from '../base/maps.ts'
-import { NO_CONFIGS, type ConfigEntries, type MetadataImage } from './image.ts'
+import { NO_CONFIGS, partitionOf, type ConfigEntries, type MetadataImage } from './image.ts'
+import { partitionConflicts } from './log-conflict.ts'
 import type { ConfigRecord } from './records.ts'
 
 /** The broker id whose settings are the losses. -1 already stands for "no broker". */
@@ -30,6 +31,11 @@ export interface DataLoss {
   readonly cause: DataLossCause
   /** Refines `cause`, because earlier releases present any other cause as an unclean election. */
   readonly detail?: string
+  /**
+   * True if producers that predate the loss may not commit. Earlier releases never set it, because their coordinators do
+   * not record which producers those are.
+   */
+  readonly fencesProducers?: boolean
   readonly acknowledged: boolean
 }
 
@@ -63,6 +69,27 @@ export function partitionLosses(image: MetadataImage, topicId: string, partition
   return indexOf(image).byPartition.get(`${topicId}:${partition}`) ?? []
 }
 
+/**
+ * Returns the leader epochs in which a partition has lost records, or may have, oldest first. A log conflict counts. So
+ * does an unverified election, because an absent replica cannot report missing records.
+ */
+export function lossEpochs(image: MetadataImage, topicId: string, partition: number): readonly number[] {
+  const epochs = new Set(partitionLosses(image, topicId, partition).map(({ leaderEpoch }) => leaderEpoch))
+  const state = partitionOf(image, topicId, partition)
+  if (state?.unverified !== undefined && state.unverified.uncompared.length > 0)
+    epochs.add(state.unverified.leaderEpoch)
+  for (const { leaderEpoch = state?.leaderEpoch ?? -1 } of partitionConflicts(image, topicId, partition))
+    epochs.add(leaderEpoch)
+  return [...epochs].sort((a, b) => a - b)
+}
+
+/** Returns the last leader epoch with a log conflict or a loss that fences producers, or -1. */
+export function fencingLossEpoch(image: MetadataImage, topicId: string, partition: number): number {
+  const loss = partitionLosses(image, topicId, partition).findLast(({ fencesProducers }) => fencesProducers)
+  const conflicts = partitionConflicts(image, topicId, partition)
+  return Math.max(loss?.leaderEpoch ?? -1, ...conflicts.map(({ leaderEpoch = -1 }) => leaderEpoch))
+}
+
 function indexOf(image: MetadataImage): LossIndex {
   const entries = image.configs.brokers.get(DATA_LOSS_OWNER) ?? NO_CONFIGS
   const known = indexes.get(entries)
@@ -84,9 +111,12 @@ function compareLosses(a: DataLoss, b: DataLoss): number {
 
 /** Returns the record that stores a loss. It is readable text, because the history of release 0.3 shows it as it is. */
 export function storeLossRecord(loss: DataLoss): ConfigRecord {
-  const { fromOffset, toOffset, brokerId, cause, detail, acknowledged } = loss
-  const value = `from=${fromOffset} to=${toOffset} broker=${brokerId} cause=${cause}${detail ? ` detail=${detail}` : ''}`
-  return { ...removeLossRecord(loss), value: acknowledged ? `${value} acknowledged` : value }
+  const { fromOffset, toOffset, brokerId, cause, detail, fencesProducers, acknowledged } = loss
+  const fields = [`from=${fromOffset}`, `to=${toOffset}`, `broker=${brokerId}`, `cause=${cause}`]
+  if (detail) fields.push(`detail=${detail}`)
+  if (fencesProducers === true) fields.push('fences-producers')
+  if (acknowledged) fields.push('acknowledged')
+  return { ...removeLossRecord(loss), value: fields.join(' ') }
 }
 
 export function removeLossRecord({ topic, partition, leaderEpoch, topicId }: DataLoss): ConfigRecord {
@@ -113,6 +143,7 @@ export function decodeLoss(key: string, value: string): DataLoss {
     brokerId: Number(fields.get('broker') ?? -1),
     cause: fields.get('cause') === 'disk-fault' ? 'disk-fault' : 'unclean-election',
     ...(detail !== undefined && { detail }),
+    ...(fields.has('fences-producers') && { fencesProducers: true }),
     acknowledged: fields.has('acknowledged')
   }
 }

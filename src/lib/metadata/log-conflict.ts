@@ -14,6 +14,8 @@ export interface StoredConflict {
   readonly brokerId: number
   readonly fromOffset: number
   readonly toOffset: number
+  /** The leader has lacked the records since this epoch at the latest. Undefined if an earlier release stored them. */
+  readonly leaderEpoch?: number | undefined
 }
 
 type ConflictIndex = ReadonlyMap<string, readonly StoredConflict[]>
@@ -47,7 +49,8 @@ function indexOf(image: MetadataImage): ConflictIndex {
 }
 
 export function storeConflictRecord(conflict: StoredConflict): ConfigRecord {
-  return { ...removeConflictRecord(conflict), value: `${conflict.fromOffset}..${conflict.toOffset}` }
+  const numbers = [conflict.fromOffset, conflict.toOffset, conflict.leaderEpoch]
+  return { ...removeConflictRecord(conflict), value: numbers.filter((one) => one !== undefined).join('..') }
 }
 
 export function removeConflictRecord({ topicId, partition, brokerId }: StoredConflict): ConfigRecord {
@@ -61,6 +64,6 @@ export function isConflictRecord({ scope, name }: ConfigRecord): boolean {
 
 function decodeConflict(key: string, value: string): StoredConflict {
   const [, topicId = '', partition, brokerId] = key.split(':')
-  const [fromOffset = -1, toOffset = -1] = value.split('..').map(Number)
-  return { topicId, partition: Number(partition), brokerId: Number(brokerId), fromOffset, toOffset }
+  const [fromOffset = -1, toOffset = -1, leaderEpoch] = value.split('..').map(Number)
+  return { topicId, partition: Number(partition), brokerId: Number(brokerId), fromOffset, toOffset, leaderEpoch }
 }

@@ -256,6 +256,22 @@ export const COORDINATOR_DIFFERENCES: readonly IntendedDifference[] = [
     changesState: true
   },
   {
+    here:
+      'After a possible loss of records in `__transaction_state`, a transactional producer gets a new producer id ' +
+      'instead of its next epoch',
+    kafka: 'Continues after the last epoch that it still knows',
+    why: 'If an epoch were assigned twice, partitions would acknowledge new batches as duplicates without storing them',
+    cost: 'A transaction that appears only in the lost records hangs until it is aborted'
+  },
+  {
+    here:
+      'After a loss of records or during a log conflict in `__transaction_state`, a producer that was initialized ' +
+      'earlier cannot commit',
+    kafka: 'Commits the transaction in the partitions that it still knows',
+    why: 'A commit would succeed although only a part of its records become visible',
+    cost: 'Each such producer has to initialize again, and its transaction is aborted even if it was complete'
+  },
+  {
     rank: 'unspecified',
     here:
       'When a group is downgraded to the classic protocol, its members keep the partitions that they own until they ' +

@@ -3,7 +3,7 @@
 import { expect } from 'chai'
 
 import { noop } from '../../../../src/lib/base/async.ts'
-import { OFFSETS_TOPIC } from '../../../../src/lib/metadata/topic-name.ts'
+import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../../../src/lib/metadata/topic-name.ts'
 import { flipBit } from '../../../tools/sim/disk-corruption.ts'
 import { damageFiles, takeSnapshot, type DirectorySnapshot } from '../../../tools/sim/file-faults.ts'
 import type { Settings, SimulatedRemedy, SimulatedState } from './simulated-state.ts'
@@ -49,6 +49,23 @@ async function staleSurvivor(sim: SimulatedState): Promise<void> {
 async function lost(sim: SimulatedState): Promise<void> {
   await staleSurvivor(sim)
   await sim.admin.electUncleanLeader(TARGET)
+  await sim.start(1)
+}
+
+async function lostTransactionState(sim: SimulatedState): Promise<void> {
+  const target = { topic: TRANSACTIONS_TOPIC, partition: 0 }
+  const producer = sim.weir.producer({ transactionalId: 'x' })
+  const commit = () => producer.transaction((open) => open.send({ topic: 't', value: 'v' }))
+  await sim.create([3])
+  await commit()
+  await sim.admin.movePartitions([{ ...target, replicas: [1, 2] }])
+  await sim.world.sleep(6_000)
+  await sim.kill(2)
+  await commit()
+  await sim.world.sleep(6_000)
+  await sim.kill(1)
+  await sim.start(2)
+  await sim.admin.electUncleanLeader(target)
   await sim.start(1)
 }
 
@@ -156,6 +173,18 @@ export const REPLICA_REMEDIES: readonly SimulatedRemedy[] = [
     code: 'data-loss',
     inspect: ['loss: log quarantine', 'loss: log export'],
     fix: ['loss: loss acknowledge']
+  },
+  {
+    state: 'lost transaction state',
+    cluster: { brokerConfig: { 'transaction.state.log.replication.factor': '2', 'min.insync.replicas': '1' } },
+    stage: lostTransactionState,
+    files: [1, /quarantine\/.*__transaction_state-0/],
+    ask: `explain ${TRANSACTIONS_TOPIC}`,
+    code: 'data-loss',
+    says: /Restart the transactional producers/,
+    inspect: ['log quarantine', 'log export', 'loss: explain'],
+    fix: ['loss acknowledge'],
+    values: { TOPIC: 't' }
   },
   {
     state: 'diverged logs',

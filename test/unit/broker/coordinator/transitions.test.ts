@@ -159,7 +159,7 @@ describe('transaction state transitions', () => {
       'after a timeout in the last epoch',
       exhausted,
       last,
-      [['CompleteAbort', 'INVALID_TXN_STATE', { ...emptyAbort, ...rotated, previousEpoch: LAST_EPOCH + 1 }]],
+      [['CompleteAbort', 'INVALID_TXN_STATE', { ...emptyAbort, ...rotated, previousEpoch: LAST_EPOCH }]],
       NEW_ID
     )
     describeTable('retried after the producer id has changed', rotated, last, [
@@ -172,7 +172,7 @@ describe('transaction state transitions', () => {
     const rotated = { producerId: NEW_ID, producerEpoch: 0 }
     const completed = stateIn('CompleteCommit', { previousEpoch: 2, previousProducerId: 6, bumpsEpoch: true })
     const increment = (newId: number | undefined, isSameInstance: boolean) => (state: TransactionState) =>
-      prepareIncrementEpoch(state, 5, NOW_MS, newId, isSameInstance)
+      prepareIncrementEpoch(state, 5, NOW_MS, newId, isSameInstance ? state : undefined)
     const complete = (state: TransactionState) => prepareComplete(state, NOW_MS)
     const CASES: readonly (readonly [
       string,

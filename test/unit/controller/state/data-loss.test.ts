@@ -9,9 +9,15 @@ import {
   type LossReport
 } from '../../../../controller/state/data-loss-commands.ts'
 import { featureLevelOf } from '../../../../src/lib/metadata/codec.ts'
-import { DATA_LOSS_OWNER, dataLosses, type LossFilter } from '../../../../src/lib/metadata/data-loss.ts'
+import {
+  DATA_LOSS_OWNER,
+  dataLosses,
+  fencingLossEpoch,
+  type LossFilter
+} from '../../../../src/lib/metadata/data-loss.ts'
 import { MetadataDelta } from '../../../../src/lib/metadata/delta.ts'
 import { decodeSnapshot, encodeSnapshot } from '../../../../src/lib/metadata/snapshot.ts'
+import { TRANSACTIONS_TOPIC } from '../../../../src/lib/metadata/topic-name.ts'
 import { StateCluster } from './cluster.ts'
 
 const LOSS = { partition: 0, brokerId: 1, leaderEpoch: 1, fromOffset: 10, toOffset: 20, cause: 'disk-fault' } as const
@@ -60,6 +66,22 @@ describe('data loss records', () => {
     expect(report({ brokerId: 2 }, { fromOffset: 12, toOffset: 15 }, { toOffset: -1 })).to.deep.equal([])
     report({ fromOffset: 15, toOffset: 25 })
     expect(open()).to.deep.equal([[10, 25]])
+  })
+
+  it('fences producers after a loss of transaction state, once it is more than an unverified election', () => {
+    cluster.create(TRANSACTIONS_TOPIC, { assignment: [[1]] })
+    const topicId = cluster.topicId(TRANSACTIONS_TOPIC)
+    const delta = new MetadataDelta(cluster.image)
+    const unverified = { leaderEpoch: 1, endOffset: 10, uncompared: [], witnesses: [] }
+    delta.replay({ kind: 'partitionChange', topicId, partition: 0, partitionEpoch: 1, unverified })
+    cluster.image = delta.apply(cluster.image.offset + 1)
+    const epochAfter = (loss: Partial<LossReport>) => {
+      report({ topicId, ...loss })
+      acknowledge()
+      return fencingLossEpoch(cluster.image, topicId, 0)
+    }
+    const reports = [{ toOffset: -1 }, {}, { fromOffset: 5, toOffset: -1 }, { leaderEpoch: 2, toOffset: -1 }]
+    expect(reports.map(epochAfter)).to.deep.equal([-1, 1, 1, 2])
   })
 
   it('acknowledges only the selected losses', () => {

@@ -5,6 +5,7 @@ import { expect } from 'chai'
 import type { MissingRecords } from '../../../../controller/state/missing-records.ts'
 import type { ReportedLog } from '../../../../controller/state/leaders/recovery-elections.ts'
 import { dataLosses } from '../../../../src/lib/metadata/data-loss.ts'
+import { MetadataDelta } from '../../../../src/lib/metadata/delta.ts'
 import { conflictsByPartition } from '../../../../src/lib/metadata/log-conflict.ts'
 import { decodeSnapshot, encodeSnapshot } from '../../../../src/lib/metadata/snapshot.ts'
 import { nameOf, StateCluster } from './cluster.ts'
@@ -318,6 +319,22 @@ describe('a report of committed records that the leader lacks', () => {
     expect(cluster.image.configs.brokers).to.equal(brokers)
     cluster.setIsr([1, 2])
     expect([losses(cluster), conflictsByPartition(cluster.image)]).to.deep.equal([[[4, 10]], []])
+  })
+
+  it('is stored with the epoch of the election that the replica has missed, or else the current one', () => {
+    const cluster = withLeader()
+    const target = { topicId: cluster.topicId(), partition: 0 }
+    const delta = new MetadataDelta(cluster.image)
+    const { leaderEpoch, partitionEpoch } = cluster.partition()
+    const unverified = { leaderEpoch, endOffset: 4, uncompared: [2], witnesses: [2] }
+    delta.replay({ kind: 'partitionChange', ...target, partitionEpoch: partitionEpoch + 1, unverified })
+    delta.replay({ kind: 'partitionChange', ...target, partitionEpoch: partitionEpoch + 2, leader: 1 })
+    cluster.image = delta.apply(cluster.image.offset + 1)
+    for (const brokerId of [2, 3]) report(cluster, brokerId)
+    expect(conflictsByPartition(cluster.image)[0]!.map((one) => one.leaderEpoch)).to.deep.equal([
+      leaderEpoch,
+      leaderEpoch + 1
+    ])
   })
 
   it('is a loss at the next change if release 0.3 has removed the replica', () => {

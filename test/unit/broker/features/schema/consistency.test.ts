@@ -166,6 +166,17 @@ describe("the schema registry's consistency", () => {
     expect(await admin.register('A', A2)).to.include({ id: lastId + 1 })
   })
 
+  it('leaves one gap while an election is unverified', async () => {
+    const { id } = await admin.register('A', A)
+    const topic = fixture.image.topics.get(TOPIC_ID)!
+    const unverified = { leaderEpoch: 1, endOffset: 1, uncompared: [2], witnesses: [2] }
+    const partitions = [{ ...topic.partitions[0]!, unverified }]
+    fixture.image = { ...fixture.image, topics: new Map([[TOPIC_ID, { ...topic, partitions }]]) }
+    const next = await admin.register('B', B)
+    expect(next.id - id).to.be.above(SCHEMA_ID_GAP)
+    expect(await admin.register('A', A2)).to.include({ id: next.id + 1 })
+  })
+
   it('assigns other ids after each restore of the same point', async () => {
     fixture.image = { ...fixture.image, schemaIdSkips: 1 }
     const ids = new Set<number>()
