@@ -296,7 +296,7 @@ export class ClusterClient {
         if (denied !== undefined) throw denied
         if (this.nowMs - startMs >= UNKNOWN_TOPIC_GRACE_MS) {
           if ((await this.#confirmedPartitions(name, deadlineMs)) === 0) throw failure
-          // The topic exists, so the broker's metadata is stale. The broker may still be creating a large topic's logs.
+          // The broker's metadata may be stale, for example while it is creating a large topic's logs.
           this.markSuspect(this.healthiestBroker ?? '')
           startMs = this.nowMs
         }
@@ -309,20 +309,21 @@ export class ClusterClient {
   }
 
   /**
-   * Like `trackTopic`, but first refreshes any cached metadata of the topic, because partitions may have been added. If
-   * the active controller confirms that `partition` exists, this method also waits until the brokers' metadata includes
-   * that partition.
+   * Like `trackTopic`, but first refreshes any cached metadata of the topic, because partitions may have been added.
+   * Unless the active controller denies that `partition` exists, this method also waits until the brokers' metadata
+   * includes that partition.
    */
   async refreshTopic(name: string, deadlineMs: number, partition = -1): Promise<TopicView> {
     if (this.#view.topic(name) !== undefined) await this.#waitBriefly(this.refresh(), deadlineMs)
     let topic = await this.trackTopic(name, deadlineMs)
-    if (partition < topic.partitions.length) return topic
-    const count = Math.min(await this.#confirmedPartitions(name, deadlineMs), partition + 1)
-    for (let attempt = 0; topic.partitions.length < count; attempt++) {
+    let count: number | undefined
+    for (let attempt = 0; partition >= topic.partitions.length; attempt++) {
+      count ??= await this.#confirmedPartitions(name, deadlineMs)
+      if (count !== undefined && count <= topic.partitions.length) break
       await this.backOff(
         attempt,
         deadlineMs,
-        weirError('UNKNOWN_TOPIC_OR_PARTITION', `partition ${name}-${count - 1} is not in the broker metadata yet`)
+        weirError('UNKNOWN_TOPIC_OR_PARTITION', `partition ${name}-${partition} is not in the broker metadata yet`)
       )
       await this.#waitBriefly(this.refresh(), deadlineMs)
       topic = await this.trackTopic(name, deadlineMs)
@@ -341,12 +342,18 @@ export class ClusterClient {
       )
   }
 
-  /** Returns the partition count according to the active controller, or 0 if the topic is unknown or the call fails. */
-  #confirmedPartitions(name: string, deadlineMs: number): Promise<number> {
+  /**
+   * Returns the partition count according to the active controller, or 0 if the topic is unknown. Returns undefined if
+   * the controller does not respond. With no time left to ask again, it returns 0, so that the broker's answer stands.
+   */
+  #confirmedPartitions(name: string, deadlineMs: number): Promise<number | undefined> {
     const untilMs = Math.min(deadlineMs, this.nowMs + METADATA_TIMEOUT_MS)
     return this.callAny(methods.admin.describeTopics, { names: [name] }, untilMs).then(
       ({ topics }) => topics[0]?.topic?.partitions.length ?? 0,
-      () => 0
+      (error: unknown) =>
+        isRetriableError(error) && deadlineMs - this.nowMs > UNKNOWN_TOPIC_GRACE_MS + METADATA_TIMEOUT_MS
+          ? undefined
+          : 0
     )
   }
 

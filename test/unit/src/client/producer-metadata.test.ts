@@ -18,14 +18,16 @@ describe('Producer and metadata', () => {
   let time: FakeTime
   let cluster: FakeCluster
   let weir: Weir
+  let hasController: boolean
 
   beforeEach(async () => {
+    hasController = true
     time = new FakeTime()
     cluster = new FakeCluster(time, () => [
       unary(methods.admin.describeTopics, ({ names }) =>
-        Promise.resolve({
-          topics: cluster.metadata(names).topics.map((topic) => ({ topic, configs: [] }))
-        })
+        hasController
+          ? Promise.resolve({ topics: cluster.metadata(names).topics.map((topic) => ({ topic, configs: [] })) })
+          : Promise.reject(weirError('NOT_CONTROLLER', 'there is no active controller'))
       )
     ])
     cluster.create(TOPIC, 1)
@@ -94,6 +96,31 @@ describe('Producer and metadata', () => {
     await time.advance(1_000)
     expect(results).to.deep.equal(['sent', 'sent', 'UNKNOWN_TOPIC_OR_PARTITION', 'sent'])
     expect(cluster.topics.get(TOPIC)![1]!.values()).to.deep.equal(['1', '3'])
+  })
+
+  it('waits for a topic or partition that a stale broker lacks, while the controller cannot confirm it', async () => {
+    hasController = false
+    for (const broker of cluster.brokers) broker.stale = cluster.metadata([TOPIC, 'new'])
+    addPartition()
+    cluster.create('new', 1)
+    const results = sendAll(weir.producer(), [
+      { topic: TOPIC, partition: 1, value: 'x' },
+      { topic: 'new', value: 'x' }
+    ])
+    await time.advance(12_000)
+    for (const broker of cluster.brokers) broker.stale = undefined
+    await time.advance(5_000)
+    expect(results).to.deep.equal(['sent', 'sent'])
+  })
+
+  it('reports a missing topic or partition as such at the deadline, if the controller never confirms it', async () => {
+    hasController = false
+    const results = sendAll(weir.producer({ maxBlockMs: 20_000 }), [
+      { topic: TOPIC, partition: 1, value: 'x' },
+      { topic: 'missing', value: 'x' }
+    ])
+    await time.advance(20_000)
+    expect(results).to.deep.equal(['UNKNOWN_TOPIC_OR_PARTITION', 'UNKNOWN_TOPIC_OR_PARTITION'])
   })
 
   it('fails only the records of an added partition that the brokers do not learn of in time', async () => {
