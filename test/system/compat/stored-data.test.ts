@@ -10,13 +10,12 @@ import { connect, readClientFile } from '../../../src/client/index.ts'
 import type { Weir } from '../../../src/client/types.ts'
 import { ErrorCode } from '../../../src/lib/base/error-code.ts'
 import { buildBatch } from '../../../src/lib/records/builder.ts'
-import { grpcNetwork } from '../../../src/lib/rpc/grpc-network.ts'
 import { methods } from '../../../src/lib/rpc/protos.ts'
 import { readWithKafkajs } from '../../support/compacted-topics.ts'
 import { repoPath } from '../../support/paths.ts'
 import { scratch } from '../../support/scratch.ts'
 import { publishSample, PUBLISHED_TOPIC, TOKEN_LINE } from './published.ts'
-import { aclLines, leaderAddress, storedBatches, storedLines, type StoredBatch } from './stored.ts'
+import { aclLines, callLeader, storedBatches, storedLines, type StoredBatch } from './stored.ts'
 
 const SAMPLES = 'test/fixtures/compat'
 /**
@@ -31,7 +30,8 @@ const KEEP_EVERYTHING = {
 const WITH_ACLS = { 'super.users': 'User:admin' }
 /** The topic `empty` enables unclean elections, so it has one if its out-of-sync replica happens to start first. */
 const STARTUP_ELECTION = /^loss \{"topic":"empty",.*"cause":"unclean-election"/
-const TIMEOUT_MS = 10_000
+const TIMEOUT_MS = 60_000
+const RICH = { topic: 'rich', partition: 0 }
 
 describe('data stored by earlier releases', () => {
   const directory = scratch('compat')
@@ -182,21 +182,11 @@ async function produced(weir: Weir, like: StoredBatch): Promise<{ readonly code:
       baseSequence: like.sequence
     }
   )
-  const peer = grpcNetwork().dial(await leaderAddress(weir, 'rich', 0))
-  try {
-    const {
-      partitions: [result]
-    } = await peer.call(
-      methods.data.produce,
-      {
-        acks: -1,
-        timeoutMs: TIMEOUT_MS,
-        partitions: [{ topic: 'rich', partition: 0, leaderEpoch: -1, batch }]
-      },
-      TIMEOUT_MS
-    )
-    return { code: result!.status?.code ?? 0, offset: result!.baseOffset }
-  } finally {
-    peer.close()
-  }
+  const request = { acks: -1, timeoutMs: TIMEOUT_MS, partitions: [{ ...RICH, leaderEpoch: -1, batch }] }
+  const { baseOffset, status } = await callLeader(
+    weir,
+    RICH,
+    async (leader) => (await leader.call(methods.data.produce, request, TIMEOUT_MS)).partitions[0]!
+  )
+  return { code: status?.code ?? 0, offset: baseOffset }
 }

@@ -1,11 +1,11 @@
 // Lists the data of a cluster as lines of text. Two clusters store the same data if their listings are equal.
 
-import { ErrorCode } from '../../../src/lib/base/error-code.ts'
+import { fault, throwIf } from '../../../src/lib/base/error-code.ts'
 import { FEATURE_LEVELS } from '../../../src/lib/base/features.ts'
 import { JOB_STATES } from '../../../src/lib/base/job-state.ts'
-import type { Weir } from '../../../src/client/types.ts'
+import type { TopicPartition, Weir } from '../../../src/client/types.ts'
 import { formatRecordLine } from '../../../src/cli/records/record-json.ts'
-import { systemClock } from '../../../src/lib/os/system.ts'
+import type { Peer } from '../../../src/lib/ports.ts'
 import {
   baseOffset,
   baseSequence,
@@ -18,9 +18,12 @@ import {
   timestampType
 } from '../../../src/lib/records/batch.ts'
 import { grpcNetwork } from '../../../src/lib/rpc/grpc-network.ts'
+import type { Status } from '../../../src/lib/rpc/messages.ts'
 import { methods } from '../../../src/lib/rpc/protos.ts'
+import { errorOf, faultOf, statusOf } from '../../../src/lib/rpc/status-codec.ts'
+import { until } from '../../support/ledger.ts'
 
-const TIMEOUT_MS = 10_000
+const TIMEOUT_MS = 60_000
 const FORM_BATCHES = 1
 /** Samples from format version 5 on have a deferred job. Its due time varies, because it uses the monotonic clock. */
 const DEFERRAL_PRECISION_MS = 3_600_000
@@ -213,51 +216,54 @@ async function recordsOf(weir: Weir, topic: string): Promise<string[]> {
   return lines
 }
 
-/** Returns the gRPC address of a partition's leader. */
+/** Returns the gRPC address of a partition's leader. Waits for one, because a saturated machine can get a broker fenced. */
 export async function leaderAddress(weir: Weir, topic: string, partition: number): Promise<string> {
-  const { partitions } = await weir.admin.describeTopic(topic)
-  const { brokers } = await weir.admin.describeCluster()
-  const leader = brokers.find(({ id }) => id === partitions[partition]?.leader)
-  if (leader === undefined) throw new Error(`${topic}:${partition} has no leader`)
-  return leader.address
+  let address: string | undefined
+  await until(async () => {
+    const { partitions } = await weir.admin.describeTopic(topic)
+    const { brokers } = await weir.admin.describeCluster()
+    address = brokers.find(({ id }) => id === partitions[partition]?.leader)?.address
+    return address === undefined ? `${topic}:${partition} has no leader` : undefined
+  }, TIMEOUT_MS)
+  return address!
+}
+
+/** Repeats the call while the leadership is changing, as it does soon after a start. */
+export async function callLeader<Result extends { readonly status: Status | null }>(
+  weir: Weir,
+  { partition, topic }: TopicPartition,
+  call: (leader: Peer) => Promise<Result>
+): Promise<Result> {
+  let result: Result | undefined
+  await until(async () => {
+    const leader = grpcNetwork().dial(await leaderAddress(weir, topic, partition))
+    result = await call(leader).finally(() => leader.close())
+    const error = errorOf(result.status)
+    return error?.retriable === true ? `${topic}:${partition}: ${error.message}` : undefined
+  }, TIMEOUT_MS)
+  return result!
 }
 
 export async function storedBatches(weir: Weir, topic: string, partition: number): Promise<StoredBatch[]> {
-  let peer = grpcNetwork().dial(await leaderAddress(weir, topic, partition))
   const [start] = await weir.admin.offsets(topic, 'start', [partition])
   const [end] = await weir.admin.offsets(topic, 'end', [partition])
   const batches: StoredBatch[] = []
-  const deadlineMs = systemClock().monotonicMs() + TIMEOUT_MS
-  try {
-    for (let offset = start!.offset; offset < end!.offset;) {
-      const {
-        partitions: [found]
-      } = await peer.call(
-        methods.data.fetch,
-        {
-          maxWaitMs: 0,
-          minBytes: 0,
-          maxBytes: 0,
-          form: FORM_BATCHES,
-          partitions: [{ topic, partition, offset, leaderEpoch: -1, maxBytes: 0 }]
-        },
-        TIMEOUT_MS
-      )
-      if (systemClock().monotonicMs() > deadlineMs)
-        throw new Error(`timed out reading ${topic}:${partition} at offset ${offset}`)
-      // Leadership returns to the preferred replica soon after a start.
-      if (found!.status?.code === ErrorCode.NOT_LEADER_OR_FOLLOWER) {
-        peer.close()
-        peer = grpcNetwork().dial(await leaderAddress(weir, topic, partition))
-        continue
-      }
-      batches.push(...headersIn(found!.batches))
-      offset = found!.nextOffset
+  const request = { maxWaitMs: 0, minBytes: 0, maxBytes: 0, form: FORM_BATCHES } as const
+  let offset = start!.offset
+  const readToEnd = async (leader: Peer): Promise<{ readonly status: Status | null }> => {
+    while (offset < end!.offset) {
+      const partitions = [{ topic, partition, offset, leaderEpoch: -1, maxBytes: 0 }]
+      const found = (await leader.call(methods.data.fetch, { ...request, partitions }, TIMEOUT_MS)).partitions[0]!
+      if (errorOf(found.status) !== undefined) return found
+      if (found.nextOffset <= offset)
+        return { status: statusOf(fault('OFFSET_NOT_AVAILABLE', `no batch at ${offset}`)) }
+      batches.push(...headersIn(found.batches))
+      offset = found.nextOffset
     }
-    return batches
-  } finally {
-    peer.close()
+    return { status: null }
   }
+  throwIf(faultOf((await callLeader(weir, { topic, partition }, readToEnd)).status))
+  return batches
 }
 
 function headersIn(bytes: Uint8Array): StoredBatch[] {
