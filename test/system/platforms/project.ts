@@ -92,6 +92,8 @@ export async function installProject(
     '--no-audit',
     '--no-fund',
     '--prefer-offline',
+    // Shows where the time went, if the installation is killed.
+    '--loglevel=http',
     await tarballOf(name),
     ...npmArgs
   ])
