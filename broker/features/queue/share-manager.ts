@@ -20,6 +20,7 @@ import { Priority } from '../../../src/lib/base/scheduler.ts'
 import { StringMap } from '../../../src/lib/base/string-map.ts'
 import { ErrorBoundary } from '../../../src/lib/error-boundary.ts'
 import type { Timer } from '../../../src/lib/ports.ts'
+import type { RedriveStepId } from '../../../src/lib/rpc/messages.ts'
 import { authorizeAndFindLeader } from '../../replica/lookup.ts'
 import type { Partition } from '../../replica/partition.ts'
 import { BatchCache } from './batch-reader.ts'
@@ -257,14 +258,18 @@ export class ShareManager implements Shares, JobViews {
     groupId: string,
     id: PartitionId,
     limit: number,
-    stepId?: number
+    step?: RedriveStepId
   ): ReturnType<Shares['redriveOldest']> {
     const found = this.#load(NODE, groupId, id, 'kafka')
     if (!found.ok) return found
     await found.value.whenLoaded(LOAD_TIMEOUT_MS)
     const { chunk, due, expired } = await found.value.deadJobs.prepareRedrive(limit)
     const changed = await found.value.changeDeadJobs((jobs) =>
-      jobs.redriveSteps.once(stepId, () => ({ ...jobs.redriveOldest(limit, chunk, due), expired }))
+      jobs.redriveSteps.once(step, () => {
+        const { deleted, fault: error, offsets } = jobs.redriveOldest(limit, chunk, due)
+        const handled = [...offsets, ...deleted.map(({ offset }) => offset)]
+        return { redriven: offsets.length, deleted, expired, offsets: handled, fault: error }
+      })
     )
     if (!changed.ok) return errFrom(asLeadershipFault(changed.fault))
     return ok({ ...changed.value.outcome, stored: changed.value.stored })

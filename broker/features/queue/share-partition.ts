@@ -140,6 +140,7 @@ export class SharePartition {
       states: () => this.#loaded,
       logStartOffset: () => partition.log.logStartOffset,
       lastSwap: () => partition.log.compaction.lastSwap,
+      canStoreRedriveSteps: () => supports(deps.image(), 'redriveSteps'),
       localLogStartOffset: () => partition.log.localLogStartOffset,
       schedule: () => this.#schedule,
       reader: () => this.#reader,

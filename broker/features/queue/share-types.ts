@@ -3,6 +3,7 @@
 
 import type { Fault, Result } from '../../../src/lib/base/error-code.ts'
 import type { Principal } from '../../../src/lib/base/principal.ts'
+import type { RedriveStepId } from '../../../src/lib/rpc/messages.ts'
 import type { ChangedJob, ExpectedJob } from './job-types.ts'
 
 export interface PartitionId {
@@ -214,6 +215,17 @@ export interface Redriven {
   readonly fault: Fault | undefined
 }
 
+export interface RedriveOutcome {
+  /** The number of jobs that the step has sent back. */
+  readonly redriven: number
+  readonly deleted: readonly Omit<IndexEntry, 'hasCopy'>[]
+  /** The number of jobs that were removed first, because their letters have been deleted. */
+  readonly expired: number
+  /** The jobs that this attempt has sent back or deleted. A repeated step has none. */
+  readonly offsets: readonly number[]
+  readonly fault: Fault | undefined
+}
+
 export interface Shares {
   open(options: ShareConsumerOptions): ShareConsumer
   /** Returns the group's `share.record.lock.duration.ms`. */
@@ -250,14 +262,13 @@ export interface Shares {
     copies?: readonly IndexEntry[]
   ): Promise<Result<number>>
   /**
-   * Sends back up to `limit` of the oldest indexed dead jobs, after removing the `expired` ones, whose letters have been
-   * deleted. The change is durable once `stored` resolves without an error. A call with a recent `stepId` repeats
-   * that step's result.
+   * Sends back up to `limit` of the oldest indexed dead jobs, unless `step` has already done so. The change is durable
+   * once `stored` resolves without an error.
    */
   redriveOldest(
     groupId: string,
     id: PartitionId,
     limit: number,
-    stepId?: number
-  ): Promise<Result<Redriven & { readonly expired: number; readonly stored: Promise<Fault | undefined> }>>
+    step?: RedriveStepId
+  ): Promise<Result<RedriveOutcome & { readonly stored: Promise<Fault | undefined> }>>
 }

@@ -37,8 +37,8 @@ export interface UnfinishedRange {
   readonly keyHashes?: readonly number[] | undefined
 }
 
-/** The kinds of pages. The numbers are stored. `blockedKeys` needs feature level 4, and `canceled` level 5. */
-export const PageKind = { parked: 0, dead: 1, redriven: 2, blockedKeys: 3, canceled: 4 } as const
+/** The kinds of pages. The numbers are stored. `blockedKeys` needs feature level 4, and the later ones level 5. */
+export const PageKind = { parked: 0, dead: 1, redriven: 2, blockedKeys: 3, canceled: 4, redriveSteps: 5 } as const
 export type PageKind = (typeof PageKind)[keyof typeof PageKind]
 export const PAGE_BYTES_MAX = 64 * 1024
 

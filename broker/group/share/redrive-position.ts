@@ -8,17 +8,35 @@ export interface RedrivePosition {
    * room or no leader, and the others do.
    */
   readonly handled: readonly number[]
+  /** The last step of each recent redrive, which is repeated if its response was lost. The latest comes last. */
+  readonly steps?: readonly ScanStep[] | undefined
 }
+
+export interface ScanStep {
+  readonly redriveId: number
+  /** See `RedriveRange.steps`. */
+  readonly step: number
+  readonly redriven: number
+  readonly expiredOffsets: number
+  readonly skipped: readonly { readonly offset: number; readonly reason: string }[]
+}
+
+/** Other redrives can run between two attempts. Four steps with 1,000 skipped letters each fit in one batch. */
+const STEPS_MAX = 4
 
 /** `read` has all of the group's letters from the position up to `nextOffset`, and `done` those that were just handled. */
 export function advancePosition(
   position: RedrivePosition,
   read: { readonly letters: readonly number[]; readonly nextOffset: number },
-  done: readonly number[]
+  done: readonly number[],
+  step?: ScanStep
 ): RedrivePosition {
   const handled = new Set([...position.handled, ...done])
   const offset = read.letters.find((letter) => !handled.has(letter)) ?? Math.max(read.nextOffset, position.offset)
-  return { offset, handled: [...handled].filter((letter) => letter >= offset).sort((a, b) => a - b) }
+  const others = position.steps?.filter(({ redriveId }) => redriveId !== step?.redriveId)
+  const steps = step === undefined ? others : [...(others ?? []), step].slice(-STEPS_MAX)
+  const later = [...handled].filter((letter) => letter >= offset).sort((a, b) => a - b)
+  return { offset, handled: later, ...(steps && { steps }) }
 }
 
 /** `topicId` and `partition` are those of the dead-letter topic. */

@@ -135,7 +135,17 @@ export const SHARE_RECORD_FORMATS = [
     keys: [1003],
     key: { group: string, topicId: uuid, partition: int32 },
     ...VERSIONS,
-    value: { offset: int64, handled: list(int64) }
+    value: {
+      offset: int64,
+      handled: list(int64),
+      steps: list({
+        redriveId: int64,
+        step: int32,
+        redriven: int32,
+        expiredOffsets: int64,
+        skipped: list({ offset: int64, reason: string })
+      }).tagged(0)
+    }
   },
   {
     kind: 'sharePage',

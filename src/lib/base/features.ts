@@ -96,6 +96,8 @@ export const FEATURE_LEVELS = {
   producerEviction: 5,
   /** Adds deduplication.window.ms. Every replica indexes the ids of stamped batches. */
   recordIds: 5,
+  /** Every broker reads `PageKind.redriveSteps`. */
+  redriveSteps: 5,
   /** The timestamp of a copied offset is renewed while the source has the offset. */
   renewedCopies: 5,
   /** Adds `TopicImage.rollback`, and every coordinator installs the groups of a rollback. */

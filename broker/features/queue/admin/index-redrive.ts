@@ -1,15 +1,16 @@
 // Redrives the dead jobs that the partitions of a queue have indexed. The cursor holds a number of jobs for each
 // partition, whose leader sends back the oldest ones. A job that dies again is the newest, so every redrive ends.
 
-import { ErrorCode, type Fault } from '../../../../src/lib/base/error-code.ts'
-import type { RedriveRange, RequeueResult, SkippedDeadLetter } from '../../../../src/lib/rpc/messages.ts'
+import type { Fault } from '../../../../src/lib/base/error-code.ts'
+import type { MetadataImage } from '../../../../src/lib/metadata/image.ts'
+import type { RedriveRange, SkippedDeadLetter } from '../../../../src/lib/rpc/messages.ts'
 import { methods } from '../../../../src/lib/rpc/protos.ts'
 import { faultOf, statusOf } from '../../../../src/lib/rpc/status-codec.ts'
-import type { BrokerCaller, BrokerCalls } from '../../../cluster/broker-calls.ts'
+import type { BrokerCaller } from '../../../cluster/broker-calls.ts'
 import { PageKind, totalsOf, type DeliveryState } from '../../../group/share/delivery-state.ts'
 import { totalSize } from '../record-runs.ts'
 import type { PartitionId } from '../share-types.ts'
-import type { QueueStates, StepResult } from './redrive-step.ts'
+import { isInDoubt, type QueueStates, type RedriveDependencies, type Step, type StepResult } from './redrive-step.ts'
 
 /** Counts the indexed jobs, and the pending ones, which the leader may have indexed since it stored the state. */
 export function countDeadJobs(state: DeliveryState): number {
@@ -34,32 +35,27 @@ export function indexRanges({ partitions }: QueueStates): readonly RedriveRange[
     .filter(({ endOffset }) => endOffset > 0)
 }
 
-/** True if the leader may have sent jobs back without reporting them. */
-function isInDoubt(result: RequeueResult | Fault): boolean {
-  return 'status' in result
-    ? result.status?.code === ErrorCode.COORDINATOR_NOT_AVAILABLE
-    : result.code === ErrorCode.REQUEST_TIMED_OUT || result.code === ErrorCode.NETWORK_EXCEPTION
+/** Under a limit, a partition without a leader then holds up the redrive only if the others have too few jobs. */
+export function offlineLast(
+  { topics }: MetadataImage,
+  { partitions }: QueueStates,
+  ranges: readonly RedriveRange[]
+): readonly RedriveRange[] {
+  const isOffline = ({ partition, topicId }: PartitionId) =>
+    (topics.get(topicId)?.partitions[partition]?.leader ?? -1) < 0
+  const offline = new Set(partitions.filter(isOffline).map(numberOf))
+  return ranges.toSorted((a, b) => Number(offline.has(a.partition)) - Number(offline.has(b.partition)))
 }
 
-export interface IndexStep {
-  readonly ranges: readonly RedriveRange[]
-  readonly limit: number
-  /** False if `limit` is only the default size of a step. */
-  readonly isLimited: boolean
-  readonly redriveId: number | undefined
-}
-
-/**
- * Handles the leading index ranges, and moves their rest to the end, so that they do not hold up the others. Under a limit,
- * a range whose outcome is unknown stays in front, because the others could exceed that limit.
- */
+/** Handles the leading index ranges, and moves their rest to the end, so that they do not hold up the others. */
 export async function advanceIndexRanges(
-  brokerCalls: BrokerCalls,
-  { groupId: group, partitions }: QueueStates,
-  request: IndexStep,
+  deps: Pick<RedriveDependencies, 'brokerCalls' | 'image'>,
+  queue: QueueStates,
+  request: Step,
   caller: BrokerCaller
 ): Promise<StepResult> {
-  const { isLimited, limit, redriveId } = request
+  const { groupId: group, partitions } = queue
+  const { limit, redriveId, waitsIfInDoubt } = request
   // A partition without dead jobs may still have the result of a step that has timed out.
   const sources = new Map(partitions.filter(({ state }) => state).map((one) => [numberOf(one), one]))
   const ranges = request.ranges.filter(
@@ -71,11 +67,11 @@ export async function advanceIndexRanges(
     if (left === 0 || !isIndexRange(range)) break
     const { partition, topic, topicId } = sources.get(range.partition)!
     const oldest = Math.min(left, range.endOffset - range.offset)
-    const stepId = redriveId === undefined ? undefined : redriveId + range.offset
-    shares.push({ group, topic, topicId, partition, oldest, stepId, offsets: [], copies: [], forgotten: 0 })
+    const id = redriveId === undefined ? null : { redriveId, position: range.offset }
+    shares.push({ group, topic, topicId, partition, oldest, step: id, offsets: [], copies: [], forgotten: 0 })
     left -= oldest
   }
-  const results = await brokerCalls.callLeaders(methods.replica.requeueShares, shares, caller)
+  const results = await deps.brokerCalls.callLeaders(methods.replica.requeueShares, shares, caller)
   const step = {
     ranges: ranges.slice(shares.length),
     redriven: 0,
@@ -90,7 +86,7 @@ export async function advanceIndexRanges(
     const rest = { ...ranges[index]!, offset: ranges[index]!.offset + handled + deleted.length + expired }
     const hasMore = error !== undefined || handled + deleted.length === shares[index]!.oldest
     const isKept = hasMore && rest.offset < rest.endOffset
-    if (isLimited && redriveId !== undefined && isInDoubt(result)) inDoubt.push(rest)
+    if (waitsIfInDoubt && isInDoubt(result)) inDoubt.push(rest)
     else if (isKept) step.ranges.push(rest)
     step.redriven += handled
     step.expiredOffsets += expired
@@ -98,5 +94,9 @@ export async function advanceIndexRanges(
       step.skipped.push({ partition, offset, reason: 'record-deleted' })
     if (isKept) firstError ??= error
   }
-  return { ...step, ranges: [...inDoubt, ...step.ranges], status: statusOf(firstError) }
+  return {
+    ...step,
+    ranges: [...inDoubt, ...offlineLast(deps.image(), queue, step.ranges)],
+    status: statusOf(firstError)
+  }
 }

@@ -13,7 +13,14 @@ import { PageKind, totalsOf } from '../../../group/share/delivery-state.ts'
 import { advancePosition, type RedrivePosition } from '../../../group/share/redrive-position.ts'
 import type { SharePartitionState } from '../../../group/share/share-requests.ts'
 import { readDeadLetters, type DeadLetter, type DeadLetterTopic } from './dead-letter-reader.ts'
-import { NO_PROGRESS, type QueueStates, type RedriveDependencies, type StepResult } from './redrive-step.ts'
+import {
+  isInDoubt,
+  NO_PROGRESS,
+  type QueueStates,
+  type RedriveDependencies,
+  type Step,
+  type StepResult
+} from './redrive-step.ts'
 import { LINK_ITEMS_MAX } from './share-links.ts'
 
 const END = -1
@@ -89,28 +96,38 @@ export class LetterScan {
   }
 
   /** Handles letters of the first range, and moves its rest to the end, so that it does not hold up the others. */
-  async advance([range, ...others]: readonly RedriveRange[], limit: number): Promise<StepResult> {
+  async advance({ limit, ranges: [range, ...others], redriveId, waitsIfInDoubt }: Step): Promise<StepResult> {
     if (range === undefined) return { ...NO_PROGRESS, ranges: [] }
-    const { endOffset, partition } = range
+    const { endOffset, partition, steps: step = 0 } = range
     const { groupId } = this.#queue
+    const rangesAfter = ({ offset }: RedrivePosition, steps: number, isUnknown: boolean) => {
+      const rest = offset < endOffset ? [{ ...range, offset, steps }] : []
+      return isUnknown && waitsIfInDoubt ? [...rest, ...others] : [...others, ...rest]
+    }
     // Use the stored position instead of the cursor's, because another redrive may have moved it.
     const position = this.#storedPosition(partition) ?? START
+    const lost = position.steps?.find((one) => one.redriveId === redriveId && one.step >= step)
+    if (lost !== undefined) {
+      const { expiredOffsets, redriven } = lost
+      const skipped = lost.skipped.map((letter) => ({ ...letter, partition }))
+      return { ...NO_PROGRESS, ranges: rangesAfter(position, lost.step + 1, true), redriven, skipped, expiredOffsets }
+    }
     if (position.offset >= endOffset || !this.#isNeeded) return { ...NO_PROGRESS, ranges: others }
     const source = { ...this.#topic, partition, groupId, offset: position.offset, endOffset }
     const read = await readDeadLetters(this.#deps, source, this.#caller)
-    if (!read.ok) return { ...NO_PROGRESS, ranges: [...others, range], status: statusOf(read.fault) }
+    if (!read.ok) return { ...NO_PROGRESS, ranges: rangesAfter(position, step, true), status: statusOf(read.fault) }
     const { expiredOffsets, letters, nextOffset } = read.value
     const handled = new Set(position.handled)
-    const { done, error, redriven, skipped } = await this.#requeue(
+    const { done, error, isUnknown, redriven, skipped } = await this.#requeue(
       partition,
       letters.filter(({ offset }) => !handled.has(offset)).slice(0, limit)
     )
-    const next = advancePosition(position, { letters: letters.map(({ offset }) => offset), nextOffset }, done)
-    if (next.offset > position.offset || done.length > 0) {
-      throwIf(await this.#deps.groups.storeRedrivePosition(groupId, this.#topic.id, partition, next))
-    }
-    const ranges = next.offset < endOffset ? [...others, { ...range, offset: next.offset }] : others
-    return { ranges, redriven, skipped, expiredOffsets, status: statusOf(error) }
+    const outcome = { redriven, skipped, expiredOffsets }
+    const stored = redriveId === undefined ? undefined : { redriveId, step, ...outcome }
+    const next = advancePosition(position, { letters: letters.map(({ offset }) => offset), nextOffset }, done, stored)
+    const hasMoved = next.offset > position.offset || done.length > 0
+    if (hasMoved) throwIf(await this.#deps.groups.storeRedrivePosition(groupId, this.#topic.id, partition, next))
+    return { ...outcome, ranges: rangesAfter(next, step + Number(hasMoved), isUnknown), status: statusOf(error) }
   }
 
   #storedPosition(partition: number): RedrivePosition | undefined {
@@ -144,7 +161,8 @@ export class LetterScan {
       }
       redriven += result.handled - missing.size
     }
-    return { done, skipped: skipped.sort((a, b) => a.offset - b.offset), redriven, error }
+    skipped.sort((a, b) => a.offset - b.offset)
+    return { done, skipped, redriven, error, isUnknown: results.some(isInDoubt) }
   }
 
   /** `lettersOf` maps a source offset to the offsets of its letters. A letter may have been written twice. */

@@ -13,7 +13,7 @@ import type { RedriveQueueRequest, RedriveQueueResponse } from '../../../../src/
 import { statusOf } from '../../../../src/lib/rpc/status-codec.ts'
 import type { BrokerCaller } from '../../../cluster/broker-calls.ts'
 import type { DeadLetterTopic } from './dead-letter-reader.ts'
-import { advanceIndexRanges, indexRanges, isIndexRange } from './index-redrive.ts'
+import { advanceIndexRanges, indexRanges, isIndexRange, offlineLast } from './index-redrive.ts'
 import { LetterScan } from './letter-scan.ts'
 import { NO_PROGRESS, type QueueStates, type RedriveDependencies, type StepResult } from './redrive-step.ts'
 import { LINK_ITEMS_MAX } from './share-links.ts'
@@ -53,7 +53,7 @@ export class Redrives {
         const change = { deadLetterTopic: topic.name, redriven, skipped: skipped.length }
         auditChange(access, principal, 'Queues/RedriveQueue', { name: group, request: change, fault: undefined })
       }
-      const redriveId = request.cursor?.redriveId || (this.#deps.random.uint32() + 1) * 2 ** 19
+      const redriveId = request.cursor?.redriveId || this.#deps.random.uint32() + 1
       return {
         ...result,
         ...(omitted && { status: statusOf(omitted) }),
@@ -77,18 +77,16 @@ export class Redrives {
     const scan = new LetterScan(this.#deps, queue, topic, caller)
     if (!cursor) {
       const letters = topic === NO_TOPIC ? [] : await scan.begin(!isBusy)
-      return { ...NO_PROGRESS, ranges: [...letters, ...(this.#hasIndex ? indexRanges(queue) : [])] }
+      const indexed = this.#hasIndex ? offlineLast(this.#deps.image(), queue, indexRanges(queue)) : []
+      return { ...NO_PROGRESS, ranges: [...letters, ...indexed] }
     }
-    const next = {
-      ranges: cursor.ranges,
-      limit: limit || LINK_ITEMS_MAX,
-      isLimited: limit > 0,
-      redriveId: cursor.redriveId || undefined
-    }
+    const redriveId = cursor.redriveId || undefined
+    const waitsIfInDoubt = limit > 0 && redriveId !== undefined
+    const next = { ranges: cursor.ranges, limit: limit || LINK_ITEMS_MAX, redriveId, waitsIfInDoubt }
     if (isBusy) return { ...NO_PROGRESS, ranges: next.ranges, status: statusOf(BUSY) }
     return next.ranges.slice(0, 1).some(isIndexRange)
-      ? advanceIndexRanges(this.#deps.brokerCalls, queue, next, caller)
-      : scan.advance(next.ranges, next.limit)
+      ? advanceIndexRanges(this.#deps, queue, next, caller)
+      : scan.advance(next)
   }
 
   /** Leaves out the jobs that a mirror still copies. Throws a WeirError if the queue has no others. */
@@ -145,9 +143,6 @@ function checkRequest({ cursor, limit }: RedriveQueueRequest, topic: DeadLetterT
       'redrive again'
     )
   }
-  const { redriveId = 0 } = cursor
-  if (cursor.ranges.some(({ offset }) => !Number.isSafeInteger(redriveId + offset)))
-    throw weirError('INVALID_REQUEST', `invalid redrive id ${redriveId}`, 'pass the cursor of the last step unchanged')
   const { partitionCount } = topic
   if (
     cursor.ranges.length > partitionCount + INDEX_RANGES_MAX ||

@@ -209,7 +209,8 @@ export async function requeueFound(
   found: FoundRecords
 ): Promise<RequeueResult> {
   const { forgotten, group, offsets, partition, topicId } = share
-  if (found.exists.length === 0 && forgotten <= 0) return { ...NOTHING_REQUEUED, status: statusOf(found.fault) }
+  if (found.exists.length === 0 && forgotten <= 0)
+    return { ...NOTHING_REQUEUED, status: statusOf(found.fault), isInDoubt: true }
   const present = offsets.filter((_offset, index) => found.exists[index] === true)
   const ranges = present.map((offset) => ({ first: offset, last: offset }))
   const copies = share.copies.map(({ letterOffset, letterPartition, letterTopicId, offset }) => ({
@@ -219,7 +220,7 @@ export async function requeueFound(
   }))
   // Even without ranges, this confirms the leadership. A deposed leader would report its successor's records as missing.
   const done = await shares.requeue(NODE, group, { topicId, partition }, ranges, Math.max(forgotten, 0), copies)
-  if (!done.ok) return { ...NOTHING_REQUEUED, status: statusOf(done.fault) }
+  if (!done.ok) return { ...NOTHING_REQUEUED, status: statusOf(done.fault), isInDoubt: true }
   const firstLeft = present[done.value]
   const handled = firstLeft === undefined ? found.exists.length : offsets.indexOf(firstLeft)
   return {
@@ -231,16 +232,21 @@ export async function requeueFound(
 }
 
 async function redriveOldest(shares: Shares, share: RequeuedShare, limit: number): Promise<RequeueResult> {
-  const { group, partition, stepId, topicId } = share
-  const done = await shares.redriveOldest(group, { topicId, partition }, Math.min(limit, LINK_ITEMS_MAX), stepId)
+  const { group, partition, step, topicId } = share
+  const done = await shares.redriveOldest(
+    group,
+    { topicId, partition },
+    Math.min(limit, LINK_ITEMS_MAX),
+    step ?? undefined
+  )
   const failure = done.ok ? await done.value.stored : done.fault
-  if (!done.ok || failure !== undefined) return { ...NOTHING_REQUEUED, status: statusOf(failure) }
-  const { expired, fault: error, offsets } = done.value
+  if (!done.ok || failure !== undefined) return { ...NOTHING_REQUEUED, status: statusOf(failure), isInDoubt: true }
+  const { expired, fault: error, redriven } = done.value
   const deleted = done.value.deleted.map(({ letter, offset }) => ({
     offset,
     letterTopicId: letter.topicId,
     letterPartition: letter.partition,
     letterOffset: letter.offset
   }))
-  return { status: statusOf(error), handled: offsets.length, missing: [], deleted, expired }
+  return { status: statusOf(error), handled: redriven, missing: [], deleted, expired }
 }

@@ -50,6 +50,7 @@ export interface DeadJobsOwner extends DueTimeSource {
   /** Undefined while the share partition is loading, and once it is closed. */
   states(): RecordStates<unknown> | undefined
   schedule(): Schedule<unknown>
+  canStoreRedriveSteps(): boolean
   /** Stores the state, and notifies the consumers. */
   onChanged(): void
   warn(message: string, fields: LogFields): void
@@ -81,7 +82,7 @@ export class DeadJobs {
   readonly #blocking: BlockedKeys
   /** The jobs that were sent back, or that release 0.4 copied before compaction. They hold their letters until they finish. */
   readonly redriven: LetterIndex
-  readonly redriveSteps = new RedriveSteps()
+  readonly redriveSteps: RedriveSteps
   /** Maps the last offset of a range to its first one, for ranges that are known to contain only redriven jobs. */
   readonly #redrivenRanges = new Map<number, number>()
   #unindexed = 0
@@ -111,6 +112,10 @@ export class DeadJobs {
       onPageChanged: marker(PageKind.blockedKeys),
       onKeyChanged: (keyHash) => owner.schedule().parking.updateKey(keyHash)
     })
+    this.redriveSteps = new RedriveSteps((page) => {
+      if (owner.canStoreRedriveSteps()) pages.markChanged(PageKind.redriveSteps, page)
+    })
+    pages.register(PageKind.redriveSteps, this.redriveSteps)
     pages.register(PageKind.blockedKeys, this.#blocking)
     register(
       PageKind.dead,

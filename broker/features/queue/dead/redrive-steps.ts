@@ -1,26 +1,82 @@
-// Remembers the last steps of the redrives in a share partition. If a response times out, the next attempt gets the same
-// result, instead of sending back further jobs and leaving the first ones uncounted.
+// The last step of each recent redrive in a share partition. It is stored together with the jobs that it has sent back. So
+// after a timeout or a failover, the next attempt gets the same result, instead of sending back further jobs.
+//
+// Each redrive has one page, and the latest step has the highest number.
 
-import type { Redriven } from '../share-types.ts'
+import { ByteReader, ByteWriter } from '../../../../src/lib/base/bytes.ts'
+import { fault, type Fault } from '../../../../src/lib/base/error-code.ts'
+import type { RedriveStepId } from '../../../../src/lib/rpc/messages.ts'
+import type { IndexEntry, RedriveOutcome } from '../share-types.ts'
+import type { PageSource } from '../state-pages.ts'
 import { MORE_TO_READ } from './due-times.ts'
 
 /** Other redrives can run between two attempts. */
-const STEPS_MAX = 4
+const REDRIVES_MAX = 8
+const NOTHING = { redriven: 0, deleted: [], expired: 0 }
 
-type StepOutcome = Redriven & { readonly expired: number }
+type Step = RedriveStepId & Omit<RedriveOutcome, 'fault' | 'offsets'>
 
-export class RedriveSteps {
-  readonly #outcomes = new Map<number, StepOutcome>()
+export class RedriveSteps implements PageSource {
+  readonly #onPageChanged: (page: number) => void
+  readonly #steps = new Map<number, Step>()
 
-  /** Runs `redrive`, unless step `stepId` has already handled some jobs. Earlier releases send no id. */
-  once(stepId: number | undefined, redrive: () => StepOutcome): StepOutcome {
-    if (stepId === undefined) return redrive()
-    const known = this.#outcomes.get(stepId)
-    // The attempt may have a higher limit, so it must not conclude that no job is left.
-    if (known !== undefined) return { ...known, fault: MORE_TO_READ }
+  constructor(onPageChanged: (page: number) => void) {
+    this.#onPageChanged = onPageChanged
+  }
+
+  /** Runs `redrive`, unless this step or a later one has already handled some jobs. Earlier releases send no id. */
+  once(id: RedriveStepId | undefined, redrive: () => RedriveOutcome): RedriveOutcome {
+    if (id === undefined) return redrive()
+    const [page, last] = [...this.#steps].find(([, { redriveId }]) => redriveId === id.redriveId) ?? []
+    if (last !== undefined && last.position >= id.position) {
+      const { deleted, expired, redriven } = last.position === id.position ? last : NOTHING
+      // The attempt may have a higher limit, so it must not conclude that no job is left.
+      return { redriven, deleted, expired, offsets: [], fault: MORE_TO_READ }
+    }
     const outcome = redrive()
-    if (outcome.offsets.length + outcome.deleted.length + outcome.expired > 0) this.#outcomes.set(stepId, outcome)
-    if (this.#outcomes.size > STEPS_MAX) this.#outcomes.delete(this.#outcomes.keys().next().value!)
+    const { deleted, expired, redriven } = outcome
+    if (redriven + deleted.length + expired === 0) return outcome
+    const pages = [...this.#steps.keys()]
+    this.#set((pages.at(-1) ?? -1) + 1, { redriveId: id.redriveId, position: id.position, redriven, deleted, expired })
+    if (page !== undefined || pages.length >= REDRIVES_MAX) this.#set(page ?? pages[0]!, undefined)
     return outcome
+  }
+
+  #set(page: number, step: Step | undefined): void {
+    if (step === undefined) this.#steps.delete(page)
+    else this.#steps.set(page, step)
+    this.#onPageChanged(page)
+  }
+
+  totals(): ReturnType<PageSource['totals']> {
+    return { unfinished: 0, firstOffset: -1, counts: [] }
+  }
+
+  encodePage(page: number): Uint8Array | undefined {
+    const step = this.#steps.get(page)
+    if (step === undefined) return undefined
+    const to = new ByteWriter()
+    for (const value of [step.redriveId, step.position, step.redriven, step.expired]) to.varlong(value)
+    for (const { letter, offset } of step.deleted) {
+      to.varlong(offset)
+      to.string(letter.topicId)
+      to.varint(letter.partition)
+      to.varlong(letter.offset)
+    }
+    return to.finish()
+  }
+
+  loadPage(page: number, bytes: Uint8Array): Fault | undefined {
+    const from = new ByteReader(bytes)
+    const id = { redriveId: from.varlong(), position: from.varlong() }
+    const counts = { redriven: from.varlong(), expired: from.varlong() }
+    const deleted: Omit<IndexEntry, 'hasCopy'>[] = []
+    while (from.remaining > 0 && from.fault === undefined) {
+      const offset = from.varlong()
+      deleted.push({ offset, letter: { topicId: from.string(), partition: from.varint(), offset: from.varlong() } })
+    }
+    if (from.fault !== undefined) return fault('INVALID_RECORD', `invalid step of a redrive: ${from.fault}`)
+    this.#steps.set(page, { ...id, ...counts, deleted })
+    return undefined
   }
 }

@@ -68,7 +68,6 @@ function observeShares(on: ObservedBroker): void {
     trace('redrives', id, offsets)
     for (const offset of offsets) history.requeued(recorder.logOf(id)!, offset)
   }
-  const reported = new WeakSet<readonly number[]>()
   Object.assign(shares, {
     open: (options) => new LockObserver(on, open(options), options.memberId),
     requeue: (principal, groupId, id, ranges, ...rest) => {
@@ -89,10 +88,7 @@ function observeShares(on: ObservedBroker): void {
     },
     redriveOldest: async (groupId, id, ...rest) => {
       const result = await redriveOldest(groupId, id, ...rest)
-      // A repeated step returns the same lists, and permits no further delivery.
-      if (!result.ok || reported.has(result.value.offsets)) return result
-      reported.add(result.value.offsets)
-      requeued(id, [...result.value.offsets, ...result.value.deleted.map(({ offset }) => offset)])
+      if (result.ok) requeued(id, result.value.offsets)
       return result
     }
   } satisfies Partial<Shares>)

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { encodeDeliveryState } from '../../../../../broker/group/share/delivery-state.ts'
+import { encodeDeliveryState, PageKind } from '../../../../../broker/group/share/delivery-state.ts'
 import type { ShareGroupSettings } from '../../../../../broker/group/share/share-settings.ts'
 import type { StoredTopic } from '../../../../../broker/group/share/stored-states.ts'
 import { FIRST_CHUNK_PAGE, SpilledIndex } from '../../../../../broker/features/queue/dead/spilled-index.ts'
@@ -178,6 +178,37 @@ describe('dead jobs of a share partition', () => {
     await queue.trimTo(1)
     expect(await queue.redrive(10)).to.deep.include({ expired: 1, offsets: [1, 2] })
     expect(await queue.take(3)).to.deep.equal([1, 2])
+  })
+
+  it('are sent back once by a step that is repeated, even after a failover and the steps of another redrive', async () => {
+    await start({ copiesDeadLetters: false }, 5)
+    await reject(30)
+    await queue.trimTo(1)
+    const step = { redriveId: 1, position: 0 }
+    const { deleted, redriven } = await queue.redrive(3, step)
+    expect([deleted.map(({ offset }) => offset), redriven]).to.deep.equal([[0], 2])
+    for (const position of range(20)) await queue.redrive(1, { redriveId: 2, position })
+    await queue.time.advance(100)
+    await queue.failOver()
+    const repeated = await queue.redrive(3, step)
+    expect(repeated).to.deep.include({ redriven, offsets: [] })
+    expect(repeated.deleted.map(({ letter }) => letter)).to.deep.equal(deleted.map(({ letter }) => letter))
+    expect(await queue.redrive(1, { redriveId: 2, position: 5 }), 'a delayed attempt').to.include({ redriven: 0 })
+    expect(queue.status).to.include({ deadLetters: 7 })
+  })
+
+  it('keep the steps of eight redrives, and store none below feature level 5', async () => {
+    const storedSteps = async (level: number) => {
+      await start({}, level)
+      await reject(20)
+      for (const redriveId of range(20)) await queue.redrive(1, { redriveId, position: 0 })
+      await queue.time.advance(100)
+      expect(await queue.redrive(1, { redriveId: 19, position: 0 })).to.include({ redriven: 1 })
+      return [...queue.pages.values()].filter(({ kind }) => kind === PageKind.redriveSteps).length
+    }
+    expect(await storedSteps(4)).to.equal(0)
+    await queue[Symbol.asyncDispose]()
+    expect(await storedSteps(5)).to.equal(8)
   })
 
   it('stay after a reset to an offset whose record is deleted', async () => {

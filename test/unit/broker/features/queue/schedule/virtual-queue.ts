@@ -145,8 +145,8 @@ export class VirtualQueue implements AsyncDisposable {
     if (error !== undefined) throw new WeirError(error)
   }
 
-  async redrive(limit: number) {
-    return valueOf(await this.time.result(this.#shares.redriveOldest('g', ID, limit)))
+  async redrive(limit: number, step?: { readonly redriveId: number; readonly position: number }) {
+    return valueOf(await this.time.result(this.#shares.redriveOldest('g', ID, limit, step)))
   }
 
   async trimTo(offset: number): Promise<void> {
