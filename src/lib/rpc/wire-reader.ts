@@ -86,13 +86,19 @@ export class BoundedReader extends WireReader {
     return super.tag()
   }
 
-  /** Each byte of a packed list counts as a field. */
-  override int32s(array?: number[]): number[] {
-    const start = this.pos
-    this.#fieldsLeft -= this.size()
-    if (this.#fieldsLeft < 0) throw new RangeError('too many fields')
-    this.pos = start
-    return super.int32s(array)
+  // Each byte of a packed list counts as a field. The generated decoders read such a list with one call.
+  static {
+    for (const type of Object.keys(protobuf.types.packed)) {
+      const name = `${type}s` as 'int32s'
+      const read = Reflect.get(protobuf.Reader.prototype, name)
+      this.prototype[name] = function (this: BoundedReader, array?: number[]) {
+        const start = this.pos
+        this.#fieldsLeft -= this.size()
+        if (this.#fieldsLeft < 0) throw new RangeError('too many fields')
+        this.pos = start
+        return read.call(this, array)
+      }
+    }
   }
 }
 

@@ -34,6 +34,13 @@ describe('the elements of a gRPC request', () => {
     expect(() => decode(2)).to.throw(RangeError, TOO_MANY)
   })
 
+  it('are counted in packed lists of 64-bit numbers, which are decoded in steps', () => {
+    const { cutBackup } = methods.replica
+    const encode = (count: number) => cutBackup.encodeRequest({ fromOffsets: new Array(count).fill(1) } as never)
+    expect(cutBackup.inSteps!.decodeRequest(encode(LIMIT - 1))!.next().done).to.equal(false)
+    expect(() => cutBackup.decodeRequest(encode(LIMIT + 1))).to.throw(RangeError, TOO_MANY)
+  })
+
   it('are not limited in responses', () => {
     const topics = Array.from({ length: LIMIT + 1 }, () => ({}))
     const { listTopics } = methods.admin
