@@ -6,6 +6,7 @@ import { sleep } from '../../src/lib/base/async.ts'
 import { every } from '../../src/lib/base/background-task.ts'
 import { err, errFrom, ErrorCode, fault, ok, type Fault, type Result } from '../../src/lib/base/error-code.ts'
 import { supports } from '../../src/lib/base/features.ts'
+import { LogThrottle } from '../../src/lib/base/log-throttle.ts'
 import type { ProducerIdAndEpoch } from '../../src/lib/base/producer-id-and-epoch.ts'
 import type { TopicPartition } from '../../src/lib/base/topic-partition.ts'
 import type { MetadataChanges } from '../../src/lib/metadata/changes.ts'
@@ -37,6 +38,7 @@ import {
   prepareAddPartitions,
   initialState,
   producerOf,
+  unknownOutcome,
   unknownProducer,
   type EndTxnRequest
 } from './transitions.ts'
@@ -61,6 +63,7 @@ const COMPLETION_WAIT_MS = 1_000
 /** Short, so that ids also expire on a coordinator that often restarts. */
 const EXPIRY_CHECK_MS = 60_000
 const TOMBSTONES_MAX = 1_000
+const WARN_EVERY_MS = 10_000
 
 export interface TransactionListing {
   readonly transactionalId: string
@@ -72,6 +75,7 @@ export class TransactionShard implements Shard<TransactionRecord> {
   readonly #deps: TransactionShardDependencies
   readonly #transactions: TransactionIds
   readonly #commits = new CommitGate()
+  readonly #warnings = new LogThrottle<string>(WARN_EVERY_MS)
   /** The number of lost offsets that follow each state in the log. */
   readonly #lostAfter = new WeakMap<TransactionState, number>()
 
@@ -321,7 +325,13 @@ export class TransactionShard implements Shard<TransactionRecord> {
     }
     await this.#awaitCompletion(transaction)
     const { state } = transaction
-    if (!isExpectedProducer(state, expected)) return errFrom(producerFenced(expected!, state))
+    if (!isExpectedProducer(state, expected)) {
+      // The producer stays fenced even if its epoch is in the lost records, because its successor's may be too.
+      const isLost = expected!.producerId === state.producerId && expected!.producerEpoch > state.producerEpoch
+      return isLost && mayHaveLostEpochs(state, this.#lossEpoch)
+        ? unknownOutcome('PRODUCER_FENCED')
+        : errFrom(producerFenced(expected!, state))
+    }
     const concurrent = checkNotCompleting(state)
     if (concurrent !== undefined) return errFrom(concurrent)
     if (state.status === 'Ongoing')
@@ -480,19 +490,17 @@ export class TransactionShard implements Shard<TransactionRecord> {
   /** Aborts the known part of a transaction whose other partitions, or whose outcome, may be in lost records. */
   async #rejectCommit(transaction: TransactionEntry, end: EndTxnRequest): Promise<Result<never>> {
     const { id, state } = transaction
-    this.#context.logger.warn('rejecting the commit of a transaction whose state may be lost', {
-      transactionalId: id,
-      producerId: end.producerId
-    })
+    if (this.#warnings.allows('rejected commit', this.#context.clock.monotonicMs())) {
+      this.#context.logger.warn('rejecting the commit of a transaction whose state may be lost', {
+        transactionalId: id.slice(0, 249),
+        producerId: end.producerId
+      })
+    }
     if (state.status === 'Ongoing' && isCurrentProducer(state, end)) {
       const aborted = await this.#abort(transaction)
       if (!aborted.ok) return aborted
     }
-    return err(
-      end.fencesIfAborted === true ? 'PRODUCER_FENCED' : 'INVALID_TXN_STATE',
-      `the outcome of the transaction is unknown, because ${TRANSACTIONS_TOPIC} has lost records`,
-      'check whether the records were committed before you send them again'
-    )
+    return unknownOutcome(end.fencesIfAborted === true ? 'PRODUCER_FENCED' : 'INVALID_TXN_STATE')
   }
 
   // ---- administration ---------------------------------------------------------------------------------------

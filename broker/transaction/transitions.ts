@@ -6,6 +6,7 @@
 import { err, errFrom, fault, ok, type Fault, type Result } from '../../src/lib/base/error-code.ts'
 import type { ProducerIdAndEpoch } from '../../src/lib/base/producer-id-and-epoch.ts'
 import type { TopicPartition } from '../../src/lib/base/topic-partition.ts'
+import { TRANSACTIONS_TOPIC } from '../../src/lib/metadata/topic-name.ts'
 import { NO_PARTITIONS, type TransactionState } from './transaction-records.ts'
 
 /** The last epoch in which a producer may begin a transaction. The epoch after it is reserved for markers. */
@@ -19,6 +20,14 @@ export function producerFenced({ producerEpoch }: ProducerIdAndEpoch, state: Tra
     'PRODUCER_FENCED',
     `producer fenced: epoch ${producerEpoch} is not valid, the current epoch is ${state.producerEpoch}`,
     'a newer producer uses this transactional id, or the transaction timed out; initialize the producer again'
+  )
+}
+
+export function unknownOutcome(name: 'PRODUCER_FENCED' | 'INVALID_TXN_STATE'): Result<never> {
+  return err(
+    name,
+    `the outcome of the transaction is unknown, because ${TRANSACTIONS_TOPIC} has lost records`,
+    'check whether the records were committed before you send them again'
   )
 }
 

@@ -3,6 +3,7 @@
 
 import { err, errFrom, ErrorCode, fault, ok, WeirError, type Fault } from '../../src/lib/base/error-code.ts'
 import { NODE } from '../../src/lib/base/principal.ts'
+import { TRANSACTIONS_TOPIC } from '../../src/lib/metadata/topic-name.ts'
 import { methods } from '../../src/lib/rpc/protos.ts'
 import type { AdminCalls } from '../cluster/admin-calls.ts'
 import type { BrokerCalls } from '../cluster/broker-calls.ts'
@@ -85,7 +86,11 @@ export function createCoordinatorLog(partition: Partition, deps: LeadershipCheck
         /* The request was completed synchronously. */
       }
     },
-    confirmLeadership: () => leadership.confirm(),
+    // A commit in the lost records would pass for a retry of the last one that the log still has.
+    confirmLeadership: () =>
+      partition.topic === TRANSACTIONS_TOPIC && isReportingLoss(partition)
+        ? Promise.resolve(false)
+        : leadership.confirm(),
     onLost: (lost) => {
       partition.watchers.add({ lost })
     }

@@ -6,6 +6,8 @@ import { ErrorCode } from '../../../src/lib/base/error-code.ts'
 import { dataLosses } from '../../../src/lib/metadata/data-loss.ts'
 import { topicByName } from '../../../src/lib/metadata/image.ts'
 import { TRANSACTIONS_TOPIC } from '../../../src/lib/metadata/topic-name.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
+import { failureOf } from '../../support/failures.ts'
 import { SimCluster } from './cluster.ts'
 import { withoutLossReports } from './dropped-loss-reports.ts'
 import { damageFiles, takeSnapshot } from './file-faults.ts'
@@ -108,7 +110,7 @@ describe('a transaction coordinator that has lost the last epochs of a producer'
     })
   })
 
-  it('assigns no epoch as a sole replica until the controller has recorded the loss', () => {
+  it('assigns no epoch and confirms no commit as a sole replica until the controller has recorded the loss', () => {
     const world = new World(7)
     return world.run(async () => {
       const { cluster, read, start, state, weir } = await commitTwice(world, [1])
@@ -125,6 +127,14 @@ describe('a transaction coordinator that has lost the last epochs of a producer'
       await withoutLossReports(async () => {
         node.start()
         await world.until(() => node.broker !== undefined && state().leader === 1, 10_000)
+        await world.sleep(1_000)
+        const { producerEpoch, state: status } = await weir.admin.describeTransaction(ID)
+        expect(status, 'the last state that the log has').to.equal('CompleteCommit')
+        const peer = cluster.clientPorts('raw').network.dial(cluster.image!.brokers.get(1)!.address)
+        const transaction = { transactionalId: ID, producerId, producerEpoch: producerEpoch - 1 }
+        const commit = peer.call(methods.transactions.endTransaction, { transaction, commit: true }, 1_000)
+        expect(await failureOf(commit)).to.include({ retriable: true })
+        peer.close()
         third = start()('third')
         await world.sleep(5_000)
       })

@@ -176,6 +176,13 @@ for (const [cause, record] of [
       expect(shard.describe(ID)!.status).to.equal('Ongoing')
     })
 
+    it('still has an unknown outcome when its producer, whose epoch was lost, initializes again', async () => {
+      const { shard } = await after([record])
+      const result = await shard.initialize(ID, TIMEOUT_MS, { ...OLD, producerEpoch: 15 })
+      expect(outcome(result)).to.equal('PRODUCER_FENCED')
+      expect(result.ok || result.fault.message).to.include('the outcome of the transaction is unknown')
+    })
+
     it('aborts if a timeout has made one of the lost epochs current again', async () => {
       const { commits, shard, time } = await after([record])
       await time.advance(2 * TIMEOUT_MS)
