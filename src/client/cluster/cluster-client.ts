@@ -49,6 +49,8 @@ const RETRY_BACKOFF = { firstMs: 10, maxMs: 500 }
  * topic exists.
  */
 const UNKNOWN_TOPIC_GRACE_MS = 3_000
+/** How often an unresponsive controller is asked about a missing partition. Later sends to its topic wait meanwhile. */
+const CONFIRMATIONS_MAX = 3
 /** The maximum time to wait for fresh metadata of a known topic before using the cached metadata. */
 const UPDATE_WAIT_MS = 500
 /** The maximum number of topics that one connection tracks. */
@@ -284,18 +286,18 @@ export class ClusterClient {
     for (let attempt = 0; ; attempt++) {
       const known = this.#view.topic(name)
       if (known !== undefined) return known
-      let failure = weirError(
-        'UNKNOWN_TOPIC_OR_PARTITION',
-        `topic ${JSON.stringify(name)} does not exist`,
-        'list topics with `weir topic list`, or create the topic with `weir topic create`'
-      )
+      let failure = missingTopicError(name)
       try {
         await this.#lookUp(deadlineMs, 'the metadata request', failure)
         if (this.#view.topic(name) !== undefined) continue
         const denied = this.#view.authorizationError(name)
         if (denied !== undefined) throw denied
         if (this.nowMs - startMs >= UNKNOWN_TOPIC_GRACE_MS) {
-          if ((await this.#confirmedPartitions(name, deadlineMs)) === 0) throw failure
+          const count = await this.#confirmedPartitions(name, deadlineMs)
+          if (count === undefined)
+            failure = missingTopicError(name, ', but the active controller has not confirmed that')
+          const isLast = deadlineMs - this.nowMs <= UNKNOWN_TOPIC_GRACE_MS + METADATA_TIMEOUT_MS
+          if (count === 0 || (count === undefined && isLast)) throw failure
           // The broker's metadata may be stale, for example while it is creating a large topic's logs.
           this.markSuspect(this.healthiestBroker ?? '')
           startMs = this.nowMs
@@ -310,7 +312,7 @@ export class ClusterClient {
 
   /**
    * Like `trackTopic`, but first refreshes any cached metadata of the topic, because partitions may have been added.
-   * Unless the active controller denies that `partition` exists, this method also waits until the brokers' metadata
+   * If the active controller confirms that `partition` exists, this method also waits until the brokers' metadata
    * includes that partition.
    */
   async refreshTopic(name: string, deadlineMs: number, partition = -1): Promise<TopicView> {
@@ -319,7 +321,8 @@ export class ClusterClient {
     let count: number | undefined
     for (let attempt = 0; partition >= topic.partitions.length; attempt++) {
       count ??= await this.#confirmedPartitions(name, deadlineMs)
-      if (count !== undefined && count <= topic.partitions.length) break
+      const isLast = attempt + 1 >= CONFIRMATIONS_MAX || deadlineMs - this.nowMs <= METADATA_TIMEOUT_MS
+      if (count === undefined ? isLast : count <= topic.partitions.length) break
       await this.backOff(
         attempt,
         deadlineMs,
@@ -344,16 +347,13 @@ export class ClusterClient {
 
   /**
    * Returns the partition count according to the active controller, or 0 if the topic is unknown. Returns undefined if
-   * the controller does not respond. With no time left to ask again, it returns 0, so that the broker's answer stands.
+   * the controller does not respond.
    */
   #confirmedPartitions(name: string, deadlineMs: number): Promise<number | undefined> {
     const untilMs = Math.min(deadlineMs, this.nowMs + METADATA_TIMEOUT_MS)
     return this.callAny(methods.admin.describeTopics, { names: [name] }, untilMs).then(
       ({ topics }) => topics[0]?.topic?.partitions.length ?? 0,
-      (error: unknown) =>
-        isRetriableError(error) && deadlineMs - this.nowMs > UNKNOWN_TOPIC_GRACE_MS + METADATA_TIMEOUT_MS
-          ? undefined
-          : 0
+      (error: unknown) => (isRetriableError(error) ? undefined : 0)
     )
   }
 
@@ -551,6 +551,14 @@ export class ClusterClient {
   #notify(topics: readonly string[]): void {
     for (const topic of topics) for (const onChange of [...this.#watchers]) onChange(topic)
   }
+}
+
+function missingTopicError(name: string, doubt = ''): WeirError {
+  return weirError(
+    'UNKNOWN_TOPIC_OR_PARTITION',
+    `topic ${JSON.stringify(name)} does not exist${doubt}`,
+    'list topics with `weir topic list`, or create the topic with `weir topic create`'
+  )
 }
 
 /** An invalid topic name, used to request only the brokers. An empty topic list would request every topic. */

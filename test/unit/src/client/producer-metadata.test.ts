@@ -8,6 +8,7 @@ import type { OutgoingRecord, Producer, Weir, WeirError } from '../../../../src/
 import type { WeirProducer } from '../../../../src/client/producer/producer.ts'
 import { unary } from '../../../../src/lib/ports.ts'
 import { methods } from '../../../../src/lib/rpc/protos.ts'
+import { failureOf } from '../../../support/failures.ts'
 import { FakeTime } from '../../../support/fake-time.ts'
 import { FakeCluster, FakePartition } from './fake-cluster.ts'
 
@@ -98,29 +99,39 @@ describe('Producer and metadata', () => {
     expect(cluster.topics.get(TOPIC)![1]!.values()).to.deep.equal(['1', '3'])
   })
 
-  it('waits for a topic or partition that a stale broker lacks, while the controller cannot confirm it', async () => {
+  for (const [record, staleMs] of [
+    [{ topic: TOPIC, partition: 1 }, 3_000],
+    [{ topic: 'new' }, 12_000]
+  ] as const) {
+    it(`waits for ${JSON.stringify(record)} at a stale broker, while the controller cannot confirm it`, async () => {
+      hasController = false
+      for (const broker of cluster.brokers) broker.stale = cluster.metadata([TOPIC, 'new'])
+      addPartition()
+      cluster.create('new', 1)
+      const results = sendAll(weir.producer(), [{ ...record, value: 'x' }])
+      await time.advance(staleMs)
+      for (const broker of cluster.brokers) broker.stale = undefined
+      await time.advance(5_000)
+      expect(results).to.deep.equal(['sent'])
+    })
+  }
+
+  it('holds up other records only briefly for a missing partition, if the controller never responds', async () => {
     hasController = false
-    for (const broker of cluster.brokers) broker.stale = cluster.metadata([TOPIC, 'new'])
-    addPartition()
-    cluster.create('new', 1)
-    const results = sendAll(weir.producer(), [
-      { topic: TOPIC, partition: 1, value: 'x' },
-      { topic: 'new', value: 'x' }
-    ])
-    await time.advance(12_000)
-    for (const broker of cluster.brokers) broker.stale = undefined
-    await time.advance(5_000)
-    expect(results).to.deep.equal(['sent', 'sent'])
+    const results = sendAll(
+      weir.producer(),
+      [7, 0].map((partition) => ({ topic: TOPIC, partition, value: 'x' }))
+    )
+    await time.advance(7_000)
+    expect(results).to.deep.equal(['UNKNOWN_TOPIC_OR_PARTITION', 'sent'])
   })
 
-  it('reports a missing topic or partition as such at the deadline, if the controller never confirms it', async () => {
+  it('reports a missing topic as unconfirmed, if the controller never responds', async () => {
     hasController = false
-    const results = sendAll(weir.producer({ maxBlockMs: 20_000 }), [
-      { topic: TOPIC, partition: 1, value: 'x' },
-      { topic: 'missing', value: 'x' }
-    ])
-    await time.advance(20_000)
-    expect(results).to.deep.equal(['UNKNOWN_TOPIC_OR_PARTITION', 'UNKNOWN_TOPIC_OR_PARTITION'])
+    const failed = failureOf(weir.producer({ maxBlockMs: 20_000 }).send({ topic: 'missing', value: 'x' }))
+    const error = await time.result(failed, 20_000)
+    expect(error).to.include({ name: 'UNKNOWN_TOPIC_OR_PARTITION' })
+    expect(String(error)).to.include('the active controller has not confirmed that')
   })
 
   it('fails only the records of an added partition that the brokers do not learn of in time', async () => {
