@@ -265,10 +265,10 @@ export class ShareManager implements Shares, JobViews {
     await found.value.whenLoaded(LOAD_TIMEOUT_MS)
     const { chunk, due, expired } = await found.value.deadJobs.prepareRedrive(limit)
     const changed = await found.value.changeDeadJobs((jobs) =>
-      jobs.redriveSteps.once(step, () => {
+      jobs.redriveSteps.once(step, expired, () => {
         const { deleted, fault: error, offsets } = jobs.redriveOldest(limit, chunk, due)
         const handled = [...offsets, ...deleted.map(({ offset }) => offset)]
-        return { redriven: offsets.length, deleted, expired, offsets: handled, fault: error }
+        return { redriven: offsets.length, deleted, offsets: handled, fault: error }
       })
     )
     if (!changed.ok) return errFrom(asLeadershipFault(changed.fault))

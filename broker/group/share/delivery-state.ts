@@ -97,6 +97,11 @@ export function totalsOf({ pages }: DeliveryState, kind: PageKind): PageTotals |
   return pages?.find((totals) => totals.kind === kind)
 }
 
+/** False for the steps of redrives, which outlast their jobs and have no meaning in another cluster. */
+export function listsJobs({ kind }: { readonly kind: number }): boolean {
+  return kind !== PageKind.redriveSteps
+}
+
 /** Returns the lowest offset that is not finished, which Kafka calls the share-partition start offset. */
 export function startOffsetOf({ endOffset, pages = [], unfinished }: DeliveryState): number {
   const paged = pages.filter((totals) => totals.unfinished > 0).map(({ firstOffset }) => firstOffset)

@@ -2,7 +2,7 @@
 
 import { ok, type Result } from '../../../../src/lib/base/error-code.ts'
 import { getOrCreate } from '../../../../src/lib/base/maps.ts'
-import { decodeDeliveryState, encodeDeliveryState, PageKind } from '../../../group/share/delivery-state.ts'
+import { decodeDeliveryState, encodeDeliveryState, listsJobs, PageKind } from '../../../group/share/delivery-state.ts'
 import type { SharePage } from '../../../group/share/share-requests.ts'
 import { FIRST_CHUNK_PAGE } from '../dead/spilled-index.ts'
 import { shortDigest } from './digest.ts'
@@ -19,8 +19,8 @@ const exported = new WeakMap<Uint8Array, Result<ExportedState>>()
 const pageDigests = new WeakMap<Uint8Array, number>()
 
 /**
- * Removes what has a meaning only in this cluster: locks, the leader epoch, and losses that are yet to be recorded. A
- * running job thus becomes ready without losing an attempt, unless it has been canceled.
+ * Removes what has a meaning only in this cluster: locks, the leader epoch, the steps of redrives, and losses that are
+ * yet to be recorded. A running job thus becomes ready without losing an attempt, unless it has been canceled.
  */
 export function exportState(stored: Uint8Array): Result<ExportedState> {
   return getOrCreate(exported, stored, () => {
@@ -30,7 +30,10 @@ export function exportState(stored: Uint8Array): Result<ExportedState> {
     const unfinished = state.value.unfinished.flatMap((range) =>
       range.isCanceled === true ? [] : [{ ...range, lock: undefined }]
     )
-    return ok(withDigest(encodeDeliveryState({ ...state.value, unfinished, leaderEpoch: -1, losses: undefined }, 1)))
+    const pages = state.value.pages?.filter(listsJobs) ?? []
+    return ok(
+      withDigest(encodeDeliveryState({ ...state.value, unfinished, pages, leaderEpoch: -1, losses: undefined }, 1))
+    )
   })
 }
 

@@ -68,7 +68,14 @@ export class LetterScan {
       const { offset } = this.#storedPosition(partition) ?? START
       return offset < endOffset ? [{ partition, offset, endOffset }] : []
     })
-    if (ranges.length > 0 || !mayRecount) return ranges
+    if (!mayRecount) return ranges
+    if (ranges.length > 0) {
+      // This keeps the scan needed if its first step sends back the last letters, and then has to be repeated.
+      const { partition } = ranges[0]!
+      if (this.#hasIndex && this.#storedPosition(partition) === undefined)
+        throwIf(await this.#deps.groups.storeRedrivePosition(this.#queue.groupId, this.#topic.id, partition, START))
+      return ranges
+    }
     await this.#forgetCountedLetters()
     // After an error, the next redrive stores it.
     if (this.#hasIndex)

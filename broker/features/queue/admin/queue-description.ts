@@ -17,7 +17,7 @@ import type {
 import { methods } from '../../../../src/lib/rpc/protos.ts'
 import { faultOf, okStatus, statusOf } from '../../../../src/lib/rpc/status-codec.ts'
 import type { BrokerCaller, BrokerCalls } from '../../../cluster/broker-calls.ts'
-import { PageKind, startOffsetOf, totalsOf } from '../../../group/share/delivery-state.ts'
+import { listsJobs, PageKind, startOffsetOf, totalsOf } from '../../../group/share/delivery-state.ts'
 import type { ShareGroupSettings } from '../../../group/share/share-settings.ts'
 import type { SharePartitionState } from '../../../group/share/share-requests.ts'
 import { countDeadJobs } from './index-redrive.ts'
@@ -153,7 +153,7 @@ function needsLeader(
 ): boolean {
   if (state === undefined) return false
   const { isDelayEnabled, ordering } = deps.settingsOf(groupId)
-  return state.isWorkerQueue === true || (state.pages ?? []).length > 0 || isDelayEnabled || ordering === 'key'
+  return state.isWorkerQueue === true || state.pages?.some(listsJobs) === true || isDelayEnabled || ordering === 'key'
 }
 
 export async function askLeaders(

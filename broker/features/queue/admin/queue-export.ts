@@ -27,6 +27,7 @@ import type {
 import { methods } from '../../../../src/lib/rpc/protos.ts'
 import { statusOf } from '../../../../src/lib/rpc/status-codec.ts'
 import type { GroupCoordinator } from '../../../group/group-coordinator.ts'
+import { listsJobs } from '../../../group/share/delivery-state.ts'
 import { NO_STATE, type SharePage } from '../../../group/share/share-requests.ts'
 import { UNAVAILABLE, type LetterTopics } from '../dead/letter-topics.ts'
 import { exportState, isLetterPage, pageDigest } from './exported-state.ts'
@@ -106,7 +107,8 @@ async function exportPartition(
     const head = { ...NOTHING, topicId, isCopy: isCopy(topicId), finishedAtMove: record?.finishedAtMove }
     if (state.value.digest === known.digest) return { ...head, isUnchanged: true }
     if (known.isProbe || room.bytes <= 0) return { ...head, hasMore: true }
-    const changes = changedPages(states.pages.usedBy(topicId, partition, record), known.pageDigests, room)
+    const pages = states.pages.usedBy(topicId, partition, record).filter(listsJobs)
+    const changes = changedPages(pages, known.pageDigests, room)
     if (changes.hasMore) return { ...head, ...changes }
     room.bytes -= state.value.bytes.length
     return { ...head, ...changes, state: state.value.bytes }

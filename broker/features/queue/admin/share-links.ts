@@ -227,6 +227,8 @@ export async function requeueFound(
     ...NOTHING_REQUEUED,
     status: statusOf(firstLeft === undefined ? found.fault : mustWait(share)),
     handled,
+    // An earlier attempt may have got further.
+    isInDoubt: handled < offsets.length,
     missing: offsets.slice(0, handled).filter((_offset, index) => !found.exists[index])
   }
 }

@@ -10,7 +10,13 @@ import type {
   ShareInspection
 } from '../../../../src/lib/rpc/messages.ts'
 import type { BrokerCaller } from '../../../cluster/broker-calls.ts'
-import { PageKind, startOffsetOf, totalsOf, type DeliveryState } from '../../../group/share/delivery-state.ts'
+import {
+  listsJobs,
+  PageKind,
+  startOffsetOf,
+  totalsOf,
+  type DeliveryState
+} from '../../../group/share/delivery-state.ts'
 import { countListed, countRedriven } from './queue-counts.ts'
 import { askLeaders, type QueueDescriptionDependencies } from './queue-description.ts'
 import { readQueues } from './stored-queue.ts'
@@ -35,7 +41,7 @@ export async function countUnfinishedJobs(
       .flatMap(({ partition, state, topicId }) => {
         const countBefore = before.length === 0 ? Number.MAX_SAFE_INTEGER : (ends.get(partition) ?? -1)
         const startOffset = state === undefined ? -1 : startOffsetOf(state)
-        const refresh = (state?.pages ?? []).length > 0
+        const refresh = state?.pages?.some(listsJobs) === true
         const share = { group, topic, topicId, partition, startOffset, countBefore, refresh, resume: false }
         return startOffset < countBefore ? [{ share, state }] : []
       })

@@ -12,7 +12,7 @@ import { MORE_TO_READ } from './due-times.ts'
 
 /** Other redrives can run between two attempts. */
 const REDRIVES_MAX = 8
-const NOTHING = { redriven: 0, deleted: [], expired: 0 }
+const OUTDATED = fault('INVALID_REQUEST', 'the redrive has already advanced past this cursor', 'redrive again')
 
 type Step = RedriveStepId & Omit<RedriveOutcome, 'fault' | 'offsets'>
 
@@ -24,17 +24,20 @@ export class RedriveSteps implements PageSource {
     this.#onPageChanged = onPageChanged
   }
 
-  /** Runs `redrive`, unless this step or a later one has already handled some jobs. Earlier releases send no id. */
-  once(id: RedriveStepId | undefined, redrive: () => RedriveOutcome): RedriveOutcome {
-    if (id === undefined) return redrive()
+  /**
+   * Runs `redrive`, unless this step or a later one has already handled some jobs. Earlier releases send no id. `expired`
+   * jobs were removed in preparation.
+   */
+  once(id: RedriveStepId | undefined, expired: number, redrive: () => Omit<RedriveOutcome, 'expired'>): RedriveOutcome {
+    if (id === undefined) return { ...redrive(), expired }
     const [page, last] = [...this.#steps].find(([, { redriveId }]) => redriveId === id.redriveId) ?? []
-    if (last !== undefined && last.position >= id.position) {
-      const { deleted, expired, redriven } = last.position === id.position ? last : NOTHING
-      // The attempt may have a higher limit, so it must not conclude that no job is left.
-      return { redriven, deleted, expired, offsets: [], fault: MORE_TO_READ }
-    }
-    const outcome = redrive()
-    const { deleted, expired, redriven } = outcome
+    if (last !== undefined && last.position > id.position)
+      return { redriven: 0, deleted: [], expired, offsets: [], fault: OUTDATED }
+    // The attempt may have a higher limit, so it must not conclude that no job is left.
+    if (last?.position === id.position)
+      return { ...last, expired: last.expired + expired, offsets: [], fault: MORE_TO_READ }
+    const outcome = { ...redrive(), expired }
+    const { deleted, redriven } = outcome
     if (redriven + deleted.length + expired === 0) return outcome
     const pages = [...this.#steps.keys()]
     this.#set((pages.at(-1) ?? -1) + 1, { redriveId: id.redriveId, position: id.position, redriven, deleted, expired })

@@ -8,16 +8,18 @@ const PARTITIONS = 3
 const DEAD = 300
 const LIMIT = 2
 /** A redrive takes a few simulated milliseconds, so these delays put a crash into each of its phases. */
-const CRASH_DELAYS_MS = Array.from({ length: 12 }, (_, index) => index)
+const CRASH_DELAYS_MS = Array.from({ length: 12 }, (_, index) => index + 3)
 /** At this feature level, there is no index, and a redrive reads the dead-letter topic. */
 const UNINDEXED = 2
 
-async function killJobs({ alter, send, untilStarted, weir: { admin }, work, world }: JobScenario): Promise<void> {
-  await admin.createTopic({ name: 'letters', partitions: 2 })
+async function killJobs(scenario: JobScenario, count = DEAD): Promise<void> {
+  const { alter, send, starts, untilStarted, weir, work, world } = scenario
+  const before = starts.length
+  if (before === 0) await weir.admin.createTopic({ name: 'letters', partitions: 2 })
   await alter({ 'errors.deadletterqueue.topic.name': 'letters' })
   const worker = work({ concurrency: 100 }, (job) => job.reject())
-  await send(DEAD)
-  await untilStarted(DEAD)
+  await send(count)
+  await untilStarted(before + count)
   await world.sleep(3_000)
   await worker.close()
 }
@@ -63,6 +65,25 @@ describe('a simulated redrive', () => {
         expect((await redrives).map(({ redriven }) => redriven)).to.deep.equal(limits)
         expect(await admin.describeQueue('q')).to.include({ ready: 171 })
       }))
+  }
+
+  for (const name of ['b1', 'b2', 'b3']) {
+    it(`keeps to its limit if ${name} is killed while it sends back the last letters from before an upgrade`, () =>
+      jobScenario(
+        1,
+        async (scenario) => {
+          const { cluster, weir, world } = scenario
+          await killJobs(scenario, LIMIT)
+          await weir.admin.finalizeUpgrade()
+          await killJobs(scenario, 10)
+          const redrive = weir.admin.redriveQueue('q', { limit: LIMIT })
+          await world.sleep(11)
+          cluster.node(name).kill()
+          expect(await redrive).to.include({ error: undefined, redriven: LIMIT })
+          expect(await weir.admin.describeQueue('q')).to.include({ ready: LIMIT })
+        },
+        UNINDEXED
+      ))
   }
 
   it('reaches its limit with the other partitions, if one is offline from the start', () =>

@@ -2,12 +2,19 @@
 
 import { expect } from 'chai'
 
-import { encodeDeliveryState, PageKind } from '../../../../../broker/group/share/delivery-state.ts'
+import {
+  decodeDeliveryState,
+  encodeDeliveryState,
+  PageKind,
+  totalsOf
+} from '../../../../../broker/group/share/delivery-state.ts'
 import type { ShareGroupSettings } from '../../../../../broker/group/share/share-settings.ts'
 import type { StoredTopic } from '../../../../../broker/group/share/stored-states.ts'
+import { exportState } from '../../../../../broker/features/queue/admin/exported-state.ts'
 import { FIRST_CHUNK_PAGE, SpilledIndex } from '../../../../../broker/features/queue/dead/spilled-index.ts'
 import { listHeldLetters } from '../../../../../broker/features/queue/hold/letter-holds.ts'
 import { retryShareJob } from '../../../../../broker/features/queue/jobs/job-changes.ts'
+import { valueOf } from '../../../../../src/lib/base/error-code.ts'
 import { MemoryLetters } from './memory-letters.ts'
 import { repeat, VirtualQueue } from './schedule/virtual-queue.ts'
 
@@ -193,7 +200,7 @@ describe('dead jobs of a share partition', () => {
     const repeated = await queue.redrive(3, step)
     expect(repeated).to.deep.include({ redriven, offsets: [] })
     expect(repeated.deleted.map(({ letter }) => letter)).to.deep.equal(deleted.map(({ letter }) => letter))
-    expect(await queue.redrive(1, { redriveId: 2, position: 5 }), 'a delayed attempt').to.include({ redriven: 0 })
+    expect((await queue.redrive(1, { redriveId: 2, position: 5 })).fault?.message).to.contain('past this cursor')
     expect(queue.status).to.include({ deadLetters: 7 })
   })
 
@@ -209,6 +216,8 @@ describe('dead jobs of a share partition', () => {
     expect(await storedSteps(4)).to.equal(0)
     await queue[Symbol.asyncDispose]()
     expect(await storedSteps(5)).to.equal(8)
+    const exported = valueOf(decodeDeliveryState(valueOf(exportState(encodeDeliveryState(queue.stored, 1))).bytes))
+    expect(totalsOf(exported, PageKind.redriveSteps), 'a mirror of release 0.5 would reject them').to.equal(undefined)
   })
 
   it('stay after a reset to an offset whose record is deleted', async () => {
