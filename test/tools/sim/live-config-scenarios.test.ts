@@ -154,6 +154,14 @@ describe('live configuration', () => {
       expect(partition().leader).to.equal(preferred.id)
     }))
 
+  it('describes the settings of a broker that takes 3 s to respond', () =>
+    withCluster({}, async ({ alter, cluster, weir }) => {
+      await alter({ 'broker.session.timeout.ms': '10s', 'broker.fence.on.connection.loss': 'false' })
+      cluster.node('b3').pause(3_000)
+      const values = await weir.admin.describeConfigs({ scope: 'broker', name: '3' })
+      expect(values.find(({ key }) => key === 'broker.id')).to.include({ value: '3' })
+    }))
+
   it('fences a silent broker only after the new session timeout', () =>
     withCluster({}, async ({ alter, cluster, world }) => {
       await alter({ 'broker.session.timeout.ms': '5s', 'broker.fence.on.connection.loss': 'false' })
