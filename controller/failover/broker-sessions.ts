@@ -138,6 +138,7 @@ export class BrokerSessions {
    * stall of this controller may have made the broker try other controllers.
    */
   #deferHintsUntilMs = -1
+  #stallEndMs = -1
 
   constructor(deps: SessionsDependencies) {
     this.#deps = deps
@@ -451,8 +452,17 @@ export class BrokerSessions {
   #applyHint(session: BrokerSession, reason: string, cause: HistoryCause): void {
     const nowMs = this.#nowMs()
     // If the periodic session check is overdue, this process has stalled, and that check has yet to measure the stall.
-    if (nowMs < this.#deferHintsUntilMs || nowMs - this.#dueMs > TICK_MS) session.deferredHint ??= { reason, cause }
+    const isStalled = nowMs - this.#dueMs > TICK_MS
+    const mayBeReturning = nowMs < this.#deferHintsUntilMs && !this.#isReportedSinceStall(session)
+    if (isStalled || mayBeReturning) session.deferredHint ??= { reason, cause }
     else this.#expire(session, reason, cause)
+  }
+
+  /** A stall of this controller explains why a broker has no stream, but not why two others still cannot reach it. */
+  #isReportedSinceStall({ reports, streams }: BrokerSession): boolean {
+    // The reports that were sent during the stall are read right after it.
+    const sinceMs = this.#stallEndMs + this.#deps.graceMs
+    return streams === 0 && [...reports.values()].filter((atMs) => atMs >= sinceMs).length >= 2
   }
 
   #schedule(): void {
@@ -471,6 +481,7 @@ export class BrokerSessions {
       if (lateMs >= STALL_LOG_MS || this.#stallLog.allows('', nowMs)) {
         this.#deps.logger.warn('controller stalled, extending broker sessions', { stallMs: Math.round(lateMs) })
       }
+      this.#stallEndMs = nowMs
       const reconnectMs = Math.min(2 * lateMs, RECONNECT_MS_MAX, this.#deps.sessionTimeoutMs)
       this.#deferHintsUntilMs = Math.max(this.#deferHintsUntilMs, nowMs + reconnectMs)
       for (const session of this.#sessions.values()) {

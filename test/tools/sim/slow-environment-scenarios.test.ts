@@ -101,6 +101,34 @@ describe('a slow environment', () => {
       }))
   }
 
+  for (const stallMs of [150, 250]) {
+    it(`fences a killed leader right after a new controller has stalled for ${stallMs} ms`, () =>
+      inSlowCluster(1, LONG_SESSION, async (cluster, world) => {
+        cluster.network.links.baseMs = [1, 1]
+        for (const { disk, stores } of cluster.nodes) disk.syncMs = stores.syncMs = 1
+        await createTopic(cluster)
+        await world.sleep(500)
+        cluster.activeController!.kill()
+        cluster.node('b1').kill()
+        await world.until(() => cluster.activeController !== undefined, 2_000)
+        expect(isFenced(cluster, 1)).to.equal(false)
+        cluster.activeController!.pause(stallMs)
+        await world.sleep(stallMs)
+        expect(await world.until(() => isFenced(cluster, 1), 150)).to.equal(true)
+      }))
+  }
+
+  it('does not fence a broker that loses all its connections while the controller stalls', () =>
+    inSlowCluster(1, { ...LONG_SESSION, controllers: 1 }, async (cluster, world) => {
+      await createTopic(cluster)
+      for (const resetAfterMs of [0, 100, 250, 290, 310, 400]) {
+        cluster.node('c1').pause(300)
+        await world.sleep(resetAfterMs)
+        for (const other of ['c1', 'b2', 'b3']) cluster.network.reset('b1', other)
+        expect(await world.until(() => isFenced(cluster, 1), 2_000), `after ${resetAfterMs} ms`).to.equal(false)
+      }
+    }))
+
   it('does not fence a broker whose connection is reset, but quickly fences a killed one', () =>
     inSlowCluster(1, LONG_SESSION, async (cluster, world) => {
       for (let round = 0; round < 10; round++) {
