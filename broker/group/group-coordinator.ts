@@ -40,7 +40,7 @@ import type {
 } from './requests.ts'
 import type { TopicGroups } from './rollback/topic-groups.ts'
 import type { PermitRequest, Permits } from './share/rate-window.ts'
-import type { RedrivePosition } from './share/redrive-position.ts'
+import type { RedrivePosition, RedrivePositions } from './share/redrive-position.ts'
 import { checkMemberId, checkShareHeartbeat, notConsumerGroup } from './share/share-checks.ts'
 import type { StateReader } from './share/share-groups.ts'
 import type {
@@ -433,13 +433,13 @@ export class GroupCoordinator {
     return topics.length === 0 ? undefined : this.shareHooks?.beforeDiscard(topics)
   }
 
-  /** `topicId` is that of the dead-letter topic. The caller authorizes the redrive. */
-  redrivePosition(groupId: string, topicId: string, partition: number): Result<RedrivePosition | undefined> {
+  /** Returns the same object for as long as the group stays loaded. The caller authorizes the redrive. */
+  redrivePositions(groupId: string): Result<Pick<RedrivePositions, 'get'>> {
     return callShard(
       this.#findShard(groupId),
-      ({ shares }): Result<RedrivePosition | undefined> => {
+      ({ shares }): Result<RedrivePositions> => {
         const found = shares.find(groupId)
-        return found.ok ? ok(found.value.redrives.get(topicId, partition)) : found
+        return found.ok ? ok(found.value.redrives) : found
       },
       errFrom
     )
@@ -449,7 +449,7 @@ export class GroupCoordinator {
     group: string,
     topicId: string,
     partition: number,
-    value: RedrivePosition
+    value: RedrivePosition | null
   ): Promise<Fault | undefined> {
     const record = { kind: 'shareRedrive', group, topicId, partition, value } as const
     return callShardAsync(this.#findShard(group), ({ shares }) => shares.storeRedrivePosition(record), asFault)

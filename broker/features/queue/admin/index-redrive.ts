@@ -55,7 +55,7 @@ export async function advanceIndexRanges(
   caller: BrokerCaller
 ): Promise<StepResult> {
   const { groupId: group, partitions } = queue
-  const { limit, redriveId, waitsIfInDoubt } = request
+  const { limit, mayBeRepeated, redriveId, waitsIfInDoubt } = request
   // A partition without dead jobs may still have the result of a step that has timed out.
   const sources = new Map(partitions.filter(({ state }) => state).map((one) => [numberOf(one), one]))
   const ranges = request.ranges.filter(
@@ -86,7 +86,7 @@ export async function advanceIndexRanges(
     const rest = { ...ranges[index]!, offset: ranges[index]!.offset + handled + deleted.length + expired }
     const hasMore = error !== undefined || handled + deleted.length === shares[index]!.oldest
     const isKept = hasMore && rest.offset < rest.endOffset
-    if (waitsIfInDoubt && isInDoubt(result)) inDoubt.push(rest)
+    if (waitsIfInDoubt && isInDoubt(result, mayBeRepeated)) inDoubt.push(rest)
     else if (isKept) step.ranges.push(rest)
     step.redriven += handled
     step.expiredOffsets += expired
@@ -97,6 +97,7 @@ export async function advanceIndexRanges(
   return {
     ...step,
     ranges: [...inDoubt, ...offlineLast(deps.image(), queue, step.ranges)],
-    status: statusOf(firstError)
+    status: statusOf(firstError),
+    isInDoubt: inDoubt.length > 0
   }
 }

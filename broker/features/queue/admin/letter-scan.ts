@@ -12,6 +12,7 @@ import { offsetLister } from '../../../cluster/offset-lister.ts'
 import { PageKind, totalsOf } from '../../../group/share/delivery-state.ts'
 import { advancePosition, type RedrivePosition } from '../../../group/share/redrive-position.ts'
 import type { SharePartitionState } from '../../../group/share/share-requests.ts'
+import { OUTDATED } from '../dead/redrive-steps.ts'
 import { readDeadLetters, type DeadLetter, type DeadLetterTopic } from './dead-letter-reader.ts'
 import {
   isInDoubt,
@@ -70,17 +71,19 @@ export class LetterScan {
     })
     if (!mayRecount) return ranges
     if (ranges.length > 0) {
-      // This keeps the scan needed if its first step sends back the last letters, and then has to be repeated.
-      const { partition } = ranges[0]!
-      if (this.#hasIndex && this.#storedPosition(partition) === undefined)
-        throwIf(await this.#deps.groups.storeRedrivePosition(this.#queue.groupId, this.#topic.id, partition, START))
+      if (this.#hasIndex) await this.#markStarted(ranges[0]!.partition)
       return ranges
     }
     await this.#forgetCountedLetters()
     // After an error, the next redrive stores it.
-    if (this.#hasIndex)
-      await this.#deps.groups.storeRedrivePosition(this.#queue.groupId, this.#topic.id, COMPLETED, START)
+    if (this.#hasIndex) await this.#storePosition(COMPLETED, START)
     return []
+  }
+
+  /** Keeps the scan needed if a step sends back the last letters, and then has to be repeated. */
+  async #markStarted(partition: number): Promise<void> {
+    if (this.#storedPosition(partition) === undefined) throwIf(await this.#storePosition(partition, START))
+    if (this.#storedPosition(COMPLETED) !== undefined) throwIf(await this.#storePosition(COMPLETED, null))
   }
 
   /**
@@ -103,46 +106,53 @@ export class LetterScan {
   }
 
   /** Handles letters of the first range, and moves its rest to the end, so that it does not hold up the others. */
-  async advance({ limit, ranges: [range, ...others], redriveId, waitsIfInDoubt }: Step): Promise<StepResult> {
+  async advance({ ranges: [range, ...others], ...request }: Step): Promise<StepResult> {
+    const { limit, mayBeRepeated, redriveId, waitsIfInDoubt } = request
     if (range === undefined) return { ...NO_PROGRESS, ranges: [] }
     const { endOffset, partition, steps: step = 0 } = range
     const { groupId } = this.#queue
-    const rangesAfter = ({ offset }: RedrivePosition, steps: number, isUnknown: boolean) => {
+    const after = ({ offset }: RedrivePosition, steps: number, isUnknown: boolean) => {
       const rest = offset < endOffset ? [{ ...range, offset, steps }] : []
-      return isUnknown && waitsIfInDoubt ? [...rest, ...others] : [...others, ...rest]
+      return { isInDoubt: isUnknown, ranges: isUnknown && waitsIfInDoubt ? [...rest, ...others] : [...others, ...rest] }
     }
     // Use the stored position instead of the cursor's, because another redrive may have moved it.
     const position = this.#storedPosition(partition) ?? START
     const lost = position.steps?.find((one) => one.redriveId === redriveId && one.step >= step)
     if (lost !== undefined) {
+      if (lost.step > step) return { ...NO_PROGRESS, ...after(position, step, true), status: statusOf(OUTDATED) }
       const { expiredOffsets, redriven } = lost
       const skipped = lost.skipped.map((letter) => ({ ...letter, partition }))
-      return { ...NO_PROGRESS, ranges: rangesAfter(position, lost.step + 1, true), redriven, skipped, expiredOffsets }
+      return { ...NO_PROGRESS, ...after(position, step + 1, true), redriven, skipped, expiredOffsets }
     }
     if (position.offset >= endOffset || !this.#isNeeded) return { ...NO_PROGRESS, ranges: others }
     const source = { ...this.#topic, partition, groupId, offset: position.offset, endOffset }
     const read = await readDeadLetters(this.#deps, source, this.#caller)
-    if (!read.ok) return { ...NO_PROGRESS, ranges: rangesAfter(position, step, true), status: statusOf(read.fault) }
+    if (!read.ok) return { ...NO_PROGRESS, ...after(position, step, mayBeRepeated), status: statusOf(read.fault) }
     const { expiredOffsets, letters, nextOffset } = read.value
     const handled = new Set(position.handled)
     const { done, error, isUnknown, redriven, skipped } = await this.#requeue(
       partition,
-      letters.filter(({ offset }) => !handled.has(offset)).slice(0, limit)
+      letters.filter(({ offset }) => !handled.has(offset)).slice(0, limit),
+      mayBeRepeated
     )
     const outcome = { redriven, skipped, expiredOffsets }
     const stored = redriveId === undefined ? undefined : { redriveId, step, ...outcome }
     const next = advancePosition(position, { letters: letters.map(({ offset }) => offset), nextOffset }, done, stored)
     const hasMoved = next.offset > position.offset || done.length > 0
-    if (hasMoved) throwIf(await this.#deps.groups.storeRedrivePosition(groupId, this.#topic.id, partition, next))
-    return { ...outcome, ranges: rangesAfter(next, step + Number(hasMoved), isUnknown), status: statusOf(error) }
+    if (hasMoved) throwIf(await this.#storePosition(partition, next))
+    return { ...outcome, ...after(next, step + Number(hasMoved), isUnknown), status: statusOf(error) }
   }
 
   #storedPosition(partition: number): RedrivePosition | undefined {
-    return valueOf(this.#deps.groups.redrivePosition(this.#queue.groupId, this.#topic.id, partition))
+    return valueOf(this.#deps.groups.redrivePositions(this.#queue.groupId)).get(this.#topic.id, partition)
+  }
+
+  #storePosition(partition: number, position: RedrivePosition | null): Promise<Fault | undefined> {
+    return this.#deps.groups.storeRedrivePosition(this.#queue.groupId, this.#topic.id, partition, position)
   }
 
   /** `done` has the offsets of the letters that were sent back or skipped. */
-  async #requeue(partition: number, letters: readonly DeadLetter[]) {
+  async #requeue(partition: number, letters: readonly DeadLetter[], mayBeRepeated: boolean) {
     const done: number[] = []
     const skipped: SkippedDeadLetter[] = []
     const skip = (offset: number, reason: string) => {
@@ -157,10 +167,13 @@ export class LetterScan {
     )
     let redriven = 0
     let error: Fault | undefined
+    let isUnknown = results.some((result) => isInDoubt(result, mayBeRepeated))
     for (const [index, result] of results.entries()) {
       error ??= 'status' in result ? faultOf(result.status) : result
       if (!('status' in result)) continue
       const { lettersOf, share } = targets[index]!
+      // An earlier attempt may have got further.
+      isUnknown ||= mayBeRepeated && result.handled < share.offsets.length
       const missing = new Set(result.missing)
       for (const offset of share.offsets.slice(0, result.handled)) {
         if (missing.has(offset)) for (const letter of lettersOf.get(offset)!) skip(letter, 'record-deleted')
@@ -169,7 +182,7 @@ export class LetterScan {
       redriven += result.handled - missing.size
     }
     skipped.sort((a, b) => a.offset - b.offset)
-    return { done, skipped, redriven, error, isUnknown: results.some(isInDoubt) }
+    return { done, skipped, redriven, error, isUnknown }
   }
 
   /** `lettersOf` maps a source offset to the offsets of its letters. A letter may have been written twice. */

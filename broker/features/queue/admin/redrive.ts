@@ -9,7 +9,7 @@ import { NODE, type Principal } from '../../../../src/lib/base/principal.ts'
 import { StringMap } from '../../../../src/lib/base/string-map.ts'
 import { topicByName } from '../../../../src/lib/metadata/image.ts'
 import { mirroredTopicFault } from '../../../../src/lib/metadata/mirror.ts'
-import type { RedriveQueueRequest, RedriveQueueResponse } from '../../../../src/lib/rpc/messages.ts'
+import type { RedriveQueueRequest, RedriveQueueResponse, RedriveRange } from '../../../../src/lib/rpc/messages.ts'
 import { statusOf } from '../../../../src/lib/rpc/status-codec.ts'
 import type { BrokerCaller } from '../../../cluster/broker-calls.ts'
 import type { DeadLetterTopic } from './dead-letter-reader.ts'
@@ -23,10 +23,22 @@ const BUSY = fault('REQUEST_TIMED_OUT', 'another redrive of this queue is runnin
 const NO_TOPIC: DeadLetterTopic = { name: '', id: '', partitionCount: 0 }
 const INDEX_RANGES_MAX = 100_000
 
+interface StepContext {
+  readonly queue: QueueStates
+  readonly topic: DeadLetterTopic
+  readonly isBusy: boolean
+  readonly mayBeRepeated: boolean
+}
+
 /** Runs on the group's coordinator, one step per group at a time. */
 export class Redrives {
   readonly #deps: RedriveDependencies
   readonly #running = new StringMap<true>()
+  /**
+   * For each loaded group, the last cursor that was returned without doubt, until a step uses it. After the group has
+   * moved away and back, it has no entry, because another coordinator may have used that cursor.
+   */
+  readonly #unusedCursors = new WeakMap<object, string>()
 
   constructor(deps: RedriveDependencies) {
     this.#deps = deps
@@ -45,7 +57,10 @@ export class Redrives {
       const queue = this.#withoutCopies(stored)
       checkRequest(request, topic)
       const caller = { principal: NODE, timeoutMs: Math.ceil(timeoutMs / 3) }
-      const { ranges, ...result } = await this.#run(request, { queue, topic, isBusy }, caller)
+      const loaded = valueOf(groups.redrivePositions(group))
+      const mayBeRepeated = !request.cursor || this.#unusedCursors.get(loaded) !== cursorKey(request.cursor)
+      if (!isBusy) this.#unusedCursors.delete(loaded)
+      const { isInDoubt, ranges, ...result } = await this.#run(request, { queue, topic, isBusy, mayBeRepeated }, caller)
       const { redriven, skipped } = result
       const omitted = ranges.length === 0 ? this.#omittedJobsFault(stored) : undefined
       if (!request.cursor) throwIf(omitted)
@@ -54,6 +69,7 @@ export class Redrives {
         auditChange(access, principal, 'Queues/RedriveQueue', { name: group, request: change, fault: undefined })
       }
       const redriveId = request.cursor?.redriveId || this.#deps.random.uint32() + 1
+      if (!isBusy && !isInDoubt) this.#unusedCursors.set(loaded, cursorKey({ ranges, redriveId }))
       return {
         ...result,
         ...(omitted && { status: statusOf(omitted) }),
@@ -71,7 +87,7 @@ export class Redrives {
 
   async #run(
     { cursor, limit }: RedriveQueueRequest,
-    { isBusy, queue, topic }: { queue: QueueStates; topic: DeadLetterTopic; isBusy: boolean },
+    { isBusy, mayBeRepeated, queue, topic }: StepContext,
     caller: BrokerCaller
   ): Promise<StepResult> {
     const scan = new LetterScan(this.#deps, queue, topic, caller)
@@ -82,7 +98,7 @@ export class Redrives {
     }
     const redriveId = cursor.redriveId || undefined
     const waitsIfInDoubt = limit > 0 && redriveId !== undefined
-    const next = { ranges: cursor.ranges, limit: limit || LINK_ITEMS_MAX, redriveId, waitsIfInDoubt }
+    const next = { ranges: cursor.ranges, limit: limit || LINK_ITEMS_MAX, redriveId, waitsIfInDoubt, mayBeRepeated }
     if (isBusy) return { ...NO_PROGRESS, ranges: next.ranges, status: statusOf(BUSY) }
     return next.ranges.slice(0, 1).some(isIndexRange)
       ? advanceIndexRanges(this.#deps, queue, next, caller)
@@ -130,6 +146,11 @@ export class Redrives {
       throw weirError('INVALID_CONFIG', `dead-letter topic ${name} does not exist`, 'create the topic')
     return { name, id: topic.id, partitionCount: topic.partitions.length }
   }
+}
+
+/** A step that handles a job either advances a range or removes it, and so changes the key. */
+function cursorKey({ ranges, redriveId }: { ranges: readonly RedriveRange[]; redriveId?: number | undefined }): string {
+  return `${redriveId} ${ranges.length} ${ranges.reduce((sum, { offset, steps = 0 }) => sum + offset + steps, 0)}`
 }
 
 function checkRequest({ cursor, limit }: RedriveQueueRequest, topic: DeadLetterTopic): void {

@@ -209,8 +209,7 @@ export async function requeueFound(
   found: FoundRecords
 ): Promise<RequeueResult> {
   const { forgotten, group, offsets, partition, topicId } = share
-  if (found.exists.length === 0 && forgotten <= 0)
-    return { ...NOTHING_REQUEUED, status: statusOf(found.fault), isInDoubt: true }
+  if (found.exists.length === 0 && forgotten <= 0) return { ...NOTHING_REQUEUED, status: statusOf(found.fault) }
   const present = offsets.filter((_offset, index) => found.exists[index] === true)
   const ranges = present.map((offset) => ({ first: offset, last: offset }))
   const copies = share.copies.map(({ letterOffset, letterPartition, letterTopicId, offset }) => ({
@@ -227,8 +226,6 @@ export async function requeueFound(
     ...NOTHING_REQUEUED,
     status: statusOf(firstLeft === undefined ? found.fault : mustWait(share)),
     handled,
-    // An earlier attempt may have got further.
-    isInDoubt: handled < offsets.length,
     missing: offsets.slice(0, handled).filter((_offset, index) => !found.exists[index])
   }
 }

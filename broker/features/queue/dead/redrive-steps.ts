@@ -12,7 +12,7 @@ import { MORE_TO_READ } from './due-times.ts'
 
 /** Other redrives can run between two attempts. */
 const REDRIVES_MAX = 8
-const OUTDATED = fault('INVALID_REQUEST', 'the redrive has already advanced past this cursor', 'redrive again')
+export const OUTDATED = fault('INVALID_REQUEST', 'the redrive has already advanced past this cursor', 'redrive again')
 
 type Step = RedriveStepId & Omit<RedriveOutcome, 'fault' | 'offsets'>
 

@@ -2,6 +2,7 @@
 
 import { expect } from 'chai'
 
+import { RUNS_MAX } from '../../../../../broker/features/queue/record-states.ts'
 import { jobScenario, type JobScenario } from './job-scenario.ts'
 
 const PARTITIONS = 3
@@ -81,6 +82,36 @@ describe('a simulated redrive', () => {
           cluster.node(name).kill()
           expect(await redrive).to.include({ error: undefined, redriven: LIMIT })
           expect(await weir.admin.describeQueue('q')).to.include({ ready: LIMIT })
+        },
+        UNINDEXED
+      ))
+  }
+
+  for (const [obstacle, dead, limit] of [
+    ['offline', 10, 8],
+    ['saturated', RUNS_MAX + 2_000, 2 * RUNS_MAX + 1_500]
+  ] as const) {
+    it(`of letters without an index reaches its limit with the other partitions, if one is ${obstacle}`, () =>
+      jobScenario(
+        1,
+        async ({ alter, cluster, untilStarted, weir, work, world }) => {
+          await weir.admin.createTopic({ name: 'single', assignment: [[1], [2]] })
+          await weir.admin.createTopic({ name: 'letters', partitions: 2 })
+          await alter({ 'errors.deadletterqueue.topic.name': 'letters' })
+          // Only every other job of partition 0 dies, so that each needs a run of its own.
+          const worker = work({ topics: ['single'], concurrency: 1_000 }, (job) =>
+            job.partition === 0 && job.offset % 2 === 0 ? undefined : job.reject()
+          )
+          const producer = weir.producer()
+          const length = 3 * dead
+          for (let at = 0; at < length; at++)
+            void producer.send({ topic: 'single', partition: at % 3 === 0 ? 1 : 0, value: 'x' })
+          await untilStarted(length)
+          await world.sleep(3_000)
+          await worker.close()
+          if (obstacle === 'offline') cluster.brokers[0]!.kill()
+          await world.sleep(3_000)
+          expect(await weir.admin.redriveQueue('q', { limit })).to.include({ error: undefined, redriven: limit })
         },
         UNINDEXED
       ))
