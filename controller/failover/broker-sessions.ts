@@ -102,10 +102,10 @@ interface BrokerSession {
   /** The number of open streams of this registration. There may briefly be two while the broker reconnects. */
   streams: number
   /**
-   * The reports that this broker is unreachable. The key is the reporting broker's id, and the value is the time of its
-   * latest report.
+   * The reports that this broker is unreachable. The key is the reporting broker's id, and the value has the times of its
+   * latest report, and of its first one since this controller last stalled.
    */
-  readonly reports: Map<number, number>
+  readonly reports: Map<number, { readonly firstMs: number; readonly lastMs: number }>
   /** The brokers that this broker cannot reach, according to its last heartbeat. */
   disconnectedPeers: readonly number[]
 }
@@ -287,7 +287,9 @@ export class BrokerSessions {
     const session = this.#sessions.get(brokerId)
     if (session === undefined || brokerId === reporterId) return
     if (session.reports.size >= REPORTERS_MAX && !session.reports.has(reporterId)) return
-    session.reports.set(reporterId, this.#nowMs())
+    const lastMs = this.#nowMs()
+    const firstMs = session.reports.get(reporterId)?.firstMs ?? lastMs
+    session.reports.set(reporterId, { firstMs: firstMs < this.#stallEndMs ? lastMs : firstMs, lastMs })
     if (session.streams === 0) this.#scheduleCheck(session, `unreachable from broker ${reporterId}`, 'unreachable')
   }
 
@@ -458,11 +460,15 @@ export class BrokerSessions {
     else this.#expire(session, reason, cause)
   }
 
-  /** A stall of this controller explains why a broker has no stream, but not why two others still cannot reach it. */
+  /**
+   * A stall of this controller explains why a broker has no stream, but not why two others keep reporting it. A single
+   * report may be old, or stem from a reset.
+   */
   #isReportedSinceStall({ reports, streams }: BrokerSession): boolean {
-    // The reports that were sent during the stall are read right after it.
-    const sinceMs = this.#stallEndMs + this.#deps.graceMs
-    return streams === 0 && [...reports.values()].filter((atMs) => atMs >= sinceMs).length >= 2
+    const repeated = [...reports.values()].filter(
+      ({ firstMs, lastMs }) => firstMs >= this.#stallEndMs && lastMs - firstMs >= TICK_MS
+    )
+    return streams === 0 && repeated.length >= 2
   }
 
   #schedule(): void {
@@ -498,8 +504,8 @@ export class BrokerSessions {
       this.#expire(session, 'session timeout', 'session-timeout')
       return
     }
-    for (const [reporterId, atMs] of session.reports) {
-      if (nowMs - atMs > sessionTimeoutMs) session.reports.delete(reporterId)
+    for (const [reporterId, { lastMs }] of session.reports) {
+      if (nowMs - lastMs > sessionTimeoutMs) session.reports.delete(reporterId)
     }
     // Do not fence a broker that still sends heartbeats, even if other brokers report it as unreachable. Its next
     // heartbeat would unfence it, so it would flap between fenced and unfenced.

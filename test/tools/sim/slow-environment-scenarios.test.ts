@@ -114,7 +114,7 @@ describe('a slow environment', () => {
         expect(isFenced(cluster, 1)).to.equal(false)
         cluster.activeController!.pause(stallMs)
         await world.sleep(stallMs)
-        expect(await world.until(() => isFenced(cluster, 1), 150)).to.equal(true)
+        expect(await world.until(() => isFenced(cluster, 1), 200)).to.equal(true)
       }))
   }
 

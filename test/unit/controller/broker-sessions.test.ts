@@ -304,6 +304,22 @@ describe('broker sessions', () => {
       expect(expired).to.deep.equal([])
     })
 
+    it('defers the reports about a broker without a stream, until two brokers have repeated them', async () => {
+      const report = (...reporters: number[]) => {
+        for (const id of reporters) sessions.unreachable(1, id)
+        return time.advance(LOOK_MS)
+      }
+      sessions.disconnected(1, 10)
+      for (const id of [2, 3]) sessions.unreachable(1, id)
+      time.advanceWithoutTimers(600)
+      await time.advance(LOOK_MS)
+      await report(2, 3, 2, 3)
+      await report(2)
+      expect(expired).to.deep.equal([])
+      await report(3)
+      expect(expired).to.deep.equal(['1/10 unreachable from broker 3'])
+    })
+
     it('defers failure hints that follow it', async () => {
       await time.advance(100)
       time.advanceWithoutTimers(400)
