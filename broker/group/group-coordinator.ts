@@ -449,7 +449,7 @@ export class GroupCoordinator {
     group: string,
     topicId: string,
     partition: number,
-    value: RedrivePosition | null
+    value: RedrivePosition
   ): Promise<Fault | undefined> {
     const record = { kind: 'shareRedrive', group, topicId, partition, value } as const
     return callShardAsync(this.#findShard(group), ({ shares }) => shares.storeRedrivePosition(record), asFault)

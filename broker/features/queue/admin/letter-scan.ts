@@ -71,19 +71,16 @@ export class LetterScan {
     })
     if (!mayRecount) return ranges
     if (ranges.length > 0) {
-      if (this.#hasIndex) await this.#markStarted(ranges[0]!.partition)
+      // This keeps the scan needed until it has completed, even if a repeated step makes the count too low.
+      const { partition } = ranges[0]!
+      if (this.#hasIndex && this.#storedPosition(partition) === undefined)
+        throwIf(await this.#storePosition(partition, START))
       return ranges
     }
     await this.#forgetCountedLetters()
     // After an error, the next redrive stores it.
     if (this.#hasIndex) await this.#storePosition(COMPLETED, START)
     return []
-  }
-
-  /** Keeps the scan needed if a step sends back the last letters, and then has to be repeated. */
-  async #markStarted(partition: number): Promise<void> {
-    if (this.#storedPosition(partition) === undefined) throwIf(await this.#storePosition(partition, START))
-    if (this.#storedPosition(COMPLETED) !== undefined) throwIf(await this.#storePosition(COMPLETED, null))
   }
 
   /**
@@ -124,7 +121,9 @@ export class LetterScan {
       const skipped = lost.skipped.map((letter) => ({ ...letter, partition }))
       return { ...NO_PROGRESS, ...after(position, step + 1, true), redriven, skipped, expiredOffsets }
     }
-    if (position.offset >= endOffset || !this.#isNeeded) return { ...NO_PROGRESS, ranges: others }
+    // An earlier attempt may have sent back the last letters, which are then yet to be counted.
+    const isNeeded = this.#isNeeded || (mayBeRepeated && redriveId !== undefined)
+    if (position.offset >= endOffset || !isNeeded) return { ...NO_PROGRESS, ranges: others }
     const source = { ...this.#topic, partition, groupId, offset: position.offset, endOffset }
     const read = await readDeadLetters(this.#deps, source, this.#caller)
     if (!read.ok) return { ...NO_PROGRESS, ...after(position, step, mayBeRepeated), status: statusOf(read.fault) }
@@ -147,7 +146,7 @@ export class LetterScan {
     return valueOf(this.#deps.groups.redrivePositions(this.#queue.groupId)).get(this.#topic.id, partition)
   }
 
-  #storePosition(partition: number, position: RedrivePosition | null): Promise<Fault | undefined> {
+  #storePosition(partition: number, position: RedrivePosition): Promise<Fault | undefined> {
     return this.#deps.groups.storeRedrivePosition(this.#queue.groupId, this.#topic.id, partition, position)
   }
 

@@ -45,7 +45,10 @@ export type StepResult = Omit<RedriveQueueResponse, 'deadLetterTopic' | 'cursor'
 
 export const NO_PROGRESS = { redriven: 0, skipped: [], expiredOffsets: 0, status: okStatus, isInDoubt: false }
 
-/** A call to a partition without a leader is never sent, but it can be the repetition of one that took effect. */
+/**
+ * True if jobs may have been sent back that `result` does not count. A call to a partition without a leader is never sent,
+ * but it can be the repetition of one that took effect.
+ */
 export function isInDoubt(result: RequeueResult | Fault, mayBeRepeated: boolean): boolean {
   if ('status' in result) return result.isInDoubt === true
   return mayBeRepeated || result.code !== ErrorCode.LEADER_NOT_AVAILABLE

@@ -9,9 +9,10 @@ import { NODE, type Principal } from '../../../../src/lib/base/principal.ts'
 import { StringMap } from '../../../../src/lib/base/string-map.ts'
 import { topicByName } from '../../../../src/lib/metadata/image.ts'
 import { mirroredTopicFault } from '../../../../src/lib/metadata/mirror.ts'
-import type { RedriveQueueRequest, RedriveQueueResponse, RedriveRange } from '../../../../src/lib/rpc/messages.ts'
+import type { RedriveQueueRequest, RedriveQueueResponse } from '../../../../src/lib/rpc/messages.ts'
 import { statusOf } from '../../../../src/lib/rpc/status-codec.ts'
 import type { BrokerCaller } from '../../../cluster/broker-calls.ts'
+import { AnsweredSteps } from './answered-steps.ts'
 import type { DeadLetterTopic } from './dead-letter-reader.ts'
 import { advanceIndexRanges, indexRanges, isIndexRange, offlineLast } from './index-redrive.ts'
 import { LetterScan } from './letter-scan.ts'
@@ -34,11 +35,8 @@ interface StepContext {
 export class Redrives {
   readonly #deps: RedriveDependencies
   readonly #running = new StringMap<true>()
-  /**
-   * For each loaded group, the last cursor that was returned without doubt, until a step uses it. After the group has
-   * moved away and back, it has no entry, because another coordinator may have used that cursor.
-   */
-  readonly #unusedCursors = new WeakMap<object, string>()
+  /** The key is an object that is replaced whenever the group is loaded. */
+  readonly #answered = new WeakMap<object, AnsweredSteps>()
 
   constructor(deps: RedriveDependencies) {
     this.#deps = deps
@@ -57,28 +55,40 @@ export class Redrives {
       const queue = this.#withoutCopies(stored)
       checkRequest(request, topic)
       const caller = { principal: NODE, timeoutMs: Math.ceil(timeoutMs / 3) }
-      const loaded = valueOf(groups.redrivePositions(group))
-      const mayBeRepeated = !request.cursor || this.#unusedCursors.get(loaded) !== cursorKey(request.cursor)
-      if (!isBusy) this.#unusedCursors.delete(loaded)
-      const { isInDoubt, ranges, ...result } = await this.#run(request, { queue, topic, isBusy, mayBeRepeated }, caller)
-      const { redriven, skipped } = result
+      const { cursor } = request
+      const redriveId = cursor?.redriveId || this.#deps.random.uint32() + 1
+      const sequence = cursor?.sequence ?? 0
+      const run = (mayBeRepeated: boolean) => this.#run(request, { queue, topic, isBusy, mayBeRepeated }, caller)
+      const isRefused = isBusy && Boolean(cursor)
+      // The clients of earlier releases return a cursor without its sequence.
+      const isTracked = !isRefused && (!cursor || sequence > 0)
+      const { expiredOffsets, ranges, redriven, skipped, status } = await (isTracked
+        ? this.#answeredSteps(group).once(redriveId, sequence, run)
+        : run(true))
       const omitted = ranges.length === 0 ? this.#omittedJobsFault(stored) : undefined
-      if (!request.cursor) throwIf(omitted)
+      if (!cursor) throwIf(omitted)
       if (redriven + skipped.length > 0) {
         const change = { deadLetterTopic: topic.name, redriven, skipped: skipped.length }
         auditChange(access, principal, 'Queues/RedriveQueue', { name: group, request: change, fault: undefined })
       }
-      const redriveId = request.cursor?.redriveId || this.#deps.random.uint32() + 1
-      if (!isBusy && !isInDoubt) this.#unusedCursors.set(loaded, cursorKey({ ranges, redriveId }))
+      const next = { topicId: topic.id, ranges, redriveId, sequence: sequence + Number(isTracked) }
       return {
-        ...result,
-        ...(omitted && { status: statusOf(omitted) }),
+        redriven,
+        skipped,
+        expiredOffsets,
+        status: omitted ? statusOf(omitted) : status,
         deadLetterTopic: topic.name,
-        cursor: ranges.length === 0 ? null : { topicId: topic.id, ranges, redriveId }
+        cursor: ranges.length === 0 ? null : next
       }
     } finally {
       if (!isBusy) this.#running.delete(group)
     }
+  }
+
+  #answeredSteps(group: string): AnsweredSteps {
+    const key = valueOf(this.#deps.groups.redrivePositions(group))
+    if (!this.#answered.has(key)) this.#answered.set(key, new AnsweredSteps())
+    return this.#answered.get(key)!
   }
 
   get #hasIndex(): boolean {
@@ -146,11 +156,6 @@ export class Redrives {
       throw weirError('INVALID_CONFIG', `dead-letter topic ${name} does not exist`, 'create the topic')
     return { name, id: topic.id, partitionCount: topic.partitions.length }
   }
-}
-
-/** A step that handles a job either advances a range or removes it, and so changes the key. */
-function cursorKey({ ranges, redriveId }: { ranges: readonly RedriveRange[]; redriveId?: number | undefined }): string {
-  return `${redriveId} ${ranges.length} ${ranges.reduce((sum, { offset, steps = 0 }) => sum + offset + steps, 0)}`
 }
 
 function checkRequest({ cursor, limit }: RedriveQueueRequest, topic: DeadLetterTopic): void {

@@ -11,7 +11,7 @@ import type { PageSource } from '../state-pages.ts'
 import { MORE_TO_READ } from './due-times.ts'
 
 /** Other redrives can run between two attempts. */
-const REDRIVES_MAX = 8
+export const REDRIVES_MAX = 8
 export const OUTDATED = fault('INVALID_REQUEST', 'the redrive has already advanced past this cursor', 'redrive again')
 
 type Step = RedriveStepId & Omit<RedriveOutcome, 'fault' | 'offsets'>

@@ -19,7 +19,10 @@ export const FEATURE_FACTS: Facts = {
   'may exceed `max.message.bytes` by': 'size-limits: DEAD_LETTER_ALLOWANCE_BYTES',
   'only copy stays unavailable': 'dead-jobs: COPY_WAIT_MS',
   'they can be off by|jobs can then run twice': 'client/admin/queue-admin: STEP_RECORDS',
-  'remembers the last step of': [constant('redrive-steps', 'REDRIVES_MAX'), constant('redrive-position', 'STEPS_MAX')],
+  'concurrent redrives of a queue': [
+    constant('redrive-steps', 'REDRIVES_MAX'),
+    constant('redrive-position', 'STEPS_MAX')
+  ],
   'and a client of release': 'features: redriveSteps',
   'of a retention limit': 'retention-forecast: WARNING_FRACTION',
   'Small holds are spared': 'free-space: HELD_FRACTION_MAX',

@@ -22,7 +22,7 @@ describe('a scan of dead letters', () => {
     logOffset = 0
   })
 
-  const store = (group: string, topicId: string, partition: number, value: RedrivePosition | null) =>
+  const store = (group: string, topicId: string, partition: number, value: RedrivePosition) =>
     positions.replay({ kind: 'shareRedrive', group, topicId, partition, value })
   const scan = (deadLetters: number) => {
     const deps = {
@@ -42,10 +42,8 @@ describe('a scan of dead letters', () => {
     logOffset = 5
     expect(await scan(0).begin(true)).to.deep.equal([])
     const ranges = await scan(2).begin(true)
+    expect(await scan(0).advance({ ...STEP, ranges, mayBeRepeated: false })).to.include({ expiredOffsets: 0 })
     expect(await scan(0).advance({ ...STEP, ranges })).to.include({ expiredOffsets: 5 })
-    expect(await scan(0).begin(true)).to.deep.equal([])
-    logOffset = 6
-    expect(await scan(0).begin(true)).to.deep.equal([])
   })
 
   it('repeats the result of the last step, and rejects an older cursor', async () => {
