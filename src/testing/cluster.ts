@@ -3,6 +3,7 @@
 
 import { noop, sleep } from '../lib/base/async.ts'
 import { WeirError, weirError } from '../lib/base/error-code.ts'
+import { getOrCreate } from '../lib/base/maps.ts'
 import { applyRule, INTEGER, required, STRING } from '../client/arguments/argument-rules.ts'
 import { connect, type NewTopic, type Weir } from '../client/index.ts'
 import { PortReservations } from '../lib/os/port-reservations.ts'
@@ -23,7 +24,12 @@ const READY_TIMEOUT_MS = 60_000
 /** How long `leaderOf` waits for a topic or partition that does not exist yet. */
 const UNKNOWN_TOPIC_MS = 15_000
 const POLL_MS = 5
-const CALL_TIMEOUT_MS = 1_000
+/**
+ * A wait first uses the short timeout, to move on quickly from a node that the test has paused or isolated. On an
+ * overloaded machine, no call may finish that soon, so the long timeout applies after `SHORT_CALLS_MS`.
+ */
+const CALL_TIMEOUT_MS = { short: 1_000, long: 10_000 }
+const SHORT_CALLS_MS = 5_000
 
 /** An in-process test cluster, as returned by `startCluster`. */
 export interface Cluster extends AsyncDisposable {
@@ -79,10 +85,11 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Cluste
     shared.nodes.push(new ServerNode('controller', id, shared))
   for (let id = 1; id <= (options.brokers ?? NODES_DEFAULT); id++)
     shared.nodes.push(new ServerNode('broker', id, shared))
+  let isStarting = true
   const cancelIdleWarning = warnWhenIdle(() => {
     const { used } = shared
     shared.used = false
-    return used
+    return used || isStarting
   })
   const cluster = new RunningCluster(shared, cancelIdleWarning)
   try {
@@ -92,6 +99,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Cluste
     await startAll(cluster.brokers)
     await cluster.ready()
     await cluster.createTopics(options.topics ?? [])
+    isStarting = false
     return cluster
   } catch (error) {
     await cluster.close()
@@ -113,7 +121,8 @@ class RunningCluster implements Cluster {
   readonly #clients = new Set<Weir>()
   readonly #ports = new PortReservations()
   readonly #onClose: () => void
-  #internalClient: Promise<Weir> | undefined
+  /** The clients that poll the cluster's state, by their timeout. */
+  readonly #internalClients = new Map<number, Promise<Weir>>()
   #closing: Promise<void> | undefined
 
   constructor(shared: SharedClusterState, onClose: () => void) {
@@ -170,7 +179,7 @@ class RunningCluster implements Cluster {
       throw error
     })
     this.controllers = [...this.controllers, node]
-    await this.#resetClient()
+    await this.#resetClients()
     return node
   }
 
@@ -194,8 +203,8 @@ class RunningCluster implements Cluster {
     applyRule(required(STRING), topic, 'leaderOf', 'topic')
     applyRule(required(INTEGER), partition, 'leaderOf', 'partition')
     let leader = -1
-    await this.#waitUntil(`${topic}-${partition} to have a leader`, async () => {
-      const weir = await this.#client()
+    await this.#waitUntil(`${topic}-${partition} to have a leader`, async (timeoutMs) => {
+      const weir = await this.#client(timeoutMs)
       const { partitions } = await weir.admin.describeTopic(topic)
       if (partitions[partition] === undefined) {
         throw weirError(
@@ -210,10 +219,10 @@ class RunningCluster implements Cluster {
   }
 
   ready(): Promise<void> {
-    return this.#waitUntil('every running broker to become active', async () => {
+    return this.#waitUntil('every running broker to become active', async (timeoutMs) => {
       const running = this.brokers.filter(({ state }) => state === 'running')
       if (running.some((node) => !node.isActive)) return false
-      const weir = await this.#client()
+      const weir = await this.#client(timeoutMs)
       const { brokers } = await weir.admin.describeCluster()
       return running.every(({ id }) =>
         brokers.some((broker) => broker.id === id && ['active', 'draining'].includes(broker.state))
@@ -252,18 +261,21 @@ class RunningCluster implements Cluster {
   /**
    * Polls until `condition` returns true. Tolerates WeirErrors, because requests may fail while the cluster changes.
    */
-  async #waitUntil(description: string, condition: () => Promise<boolean>): Promise<void> {
+  async #waitUntil(description: string, condition: (timeoutMs: number) => Promise<boolean>): Promise<void> {
     const clock = systemClock()
     const timers = systemTimers()
     const startedMs = clock.monotonicMs()
     for (;;) {
       this.#checkOpen()
+      const isEarly = clock.monotonicMs() < startedMs + SHORT_CALLS_MS
+      let failure = ''
       try {
-        if (await condition()) return
+        if (await condition(isEarly ? CALL_TIMEOUT_MS.short : CALL_TIMEOUT_MS.long)) return
       } catch (error) {
         if (!(error instanceof WeirError)) throw error
+        failure = `; the last request failed: ${error.message}`
         // If the test has emptied every controller's disk, the controllers have formed a new cluster.
-        if (error.name === 'INCONSISTENT_CLUSTER_ID') await this.#resetClient()
+        if (error.name === 'INCONSISTENT_CLUSTER_ID') await this.#resetClients()
         const isUnknown = error.name === 'UNKNOWN_TOPIC_OR_PARTITION'
         if (isUnknown && clock.monotonicMs() > startedMs + UNKNOWN_TOPIC_MS) throw error
       }
@@ -271,7 +283,7 @@ class RunningCluster implements Cluster {
         const states = [...this.controllers, ...this.brokers].map((node) => `${node.kind} ${node.id} ${node.detail}`)
         throw weirError(
           'REQUEST_TIMED_OUT',
-          `timed out after ${READY_TIMEOUT_MS} ms waiting for ${description}: ` + states.join(', '),
+          `timed out after ${READY_TIMEOUT_MS} ms waiting for ${description}: ` + states.join(', ') + failure,
           "start the cluster with logLevel: 'info' to see why"
         )
       }
@@ -279,23 +291,22 @@ class RunningCluster implements Cluster {
     }
   }
 
-  /** Returns the cluster's internal client. If connecting fails, the next call tries again. */
-  #client(): Promise<Weir> {
-    this.#internalClient ??= connect({
-      bootstrap: [...this.controllers, ...this.brokers].map(({ address }) => address),
-      timeoutMs: CALL_TIMEOUT_MS
-    }).catch((error: unknown) => {
-      this.#internalClient = undefined
-      throw error
-    })
-    return this.#internalClient
+  /** Returns an internal client. If connecting fails, the next call tries again. */
+  #client(timeoutMs: number): Promise<Weir> {
+    const bootstrap = [...this.controllers, ...this.brokers].map(({ address }) => address)
+    return getOrCreate(this.#internalClients, timeoutMs, () =>
+      connect({ bootstrap, timeoutMs }).catch((error: unknown) => {
+        this.#internalClients.delete(timeoutMs)
+        throw error
+      })
+    )
   }
 
-  /** Closes the internal client, so that the next one is bootstrapped with the current nodes. */
-  async #resetClient(): Promise<void> {
-    const client = this.#internalClient
-    this.#internalClient = undefined
-    await (await client?.catch(noop))?.close()
+  /** Closes the internal clients, so that the next ones are bootstrapped with the current nodes. */
+  async #resetClients(): Promise<void> {
+    const clients = [...this.#internalClients.values()]
+    this.#internalClients.clear()
+    await Promise.all(clients.map(async (client) => (await client.catch(noop))?.close()))
   }
 
   close(): Promise<void> {
@@ -306,7 +317,7 @@ class RunningCluster implements Cluster {
   async #close(): Promise<void> {
     this.#onClose()
     const cancelWarning = warnWhenCloseWaits()
-    await Promise.all([this.#resetClient(), ...[...this.#clients].map((weir) => weir.close())])
+    await Promise.all([this.#resetClients(), ...[...this.#clients].map((weir) => weir.close())])
     cancelWarning()
     this.#shared.closed = true
     await Promise.all(

@@ -1,15 +1,17 @@
 // Tests `startCluster` as other projects use it in their tests.
 
 import { expect } from 'chai'
-import { spawn, type ChildProcessByStdio } from 'node:child_process'
+import { execFile, spawn, type ChildProcessByStdio } from 'node:child_process'
 import { once } from 'node:events'
 import { setTimeout as wait } from 'node:timers/promises'
 import type { Readable } from 'node:stream'
+import { promisify } from 'node:util'
 
 import { WeirError } from '../../../../src/lib/base/error-code.ts'
 import { startCluster } from '../../../../src/testing/cluster.ts'
 import { failureOf } from '../../../support/failures.ts'
 import { builtPath, makeTempDir } from '../../../support/paths.ts'
+import { PROCESS_TIMEOUT_MS } from '../../../support/timeouts.ts'
 
 const SMALL = { controllers: 1, brokers: 1 }
 const FLIGHTS = { name: 'flights', partitions: 3 }
@@ -21,6 +23,16 @@ const cluster = await startCluster({ controllers: 1, brokers: 1, topics: [{ name
 const weir = await cluster.connect()
 await weir.producer().send({ topic: 'a', value: 'x' })
 await weir.consumer({ topics: ['a'], from: 'start' }).poll(5_000)
+`
+
+/** A program in which every turn of the event loop takes 150 ms while its cluster starts. */
+const OVERLOADED = `
+import { startCluster } from '${builtPath('src/testing/cluster.ts')}'
+const stalls = setInterval(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 150), 1)
+const cluster = await startCluster({ controllers: 1, brokers: 1 })
+clearInterval(stalls)
+await cluster.close()
+console.log('started')
 `
 
 describe('startCluster @slow', () => {
@@ -88,5 +100,11 @@ describe('startCluster @slow', () => {
     const [said] = (await once(forgetful.stderr.setEncoding('utf8'), 'data')) as [string]
     expect(said).to.match(/^weir: a test cluster is idle and keeps this process alive .* called at .*:3:\d+\)?\n$/)
     expect(forgetful.exitCode).to.equal(null)
+  })
+
+  it('starts on a machine that is too slow to answer a request within a second', async () => {
+    const program = ['--input-type=module', '--eval', OVERLOADED]
+    const output = await promisify(execFile)(process.execPath, program, { timeout: PROCESS_TIMEOUT_MS })
+    expect(output).to.deep.equal({ stdout: 'started\n', stderr: '' })
   })
 })
