@@ -94,14 +94,14 @@ async function readTopic({ bootstrap }: Up, topic: string): Promise<string[]> {
 function startExample(page: string, language: string, bootstrap = ''): WindowsProcess {
   const [code] = codeBlocks(read(page), language)
   wine.project.write({ 'example.mjs': code!.replace('127.0.0.1:7201', bootstrap) })
-  return wine.start(['example.mjs'])
+  return wine.start(['example.mjs'], { onServerCpu: true })
 }
 
 describe('Windows, under Wine', () => {
   const newDirectory = scratch('wine')
 
   before(async function () {
-    requirePrograms(this, 'wine', 'wineserver')
+    requirePrograms(this, 'wine', 'wineserver', 'taskset')
     wine = new Wine(newDirectory())
     await wine.install()
   })

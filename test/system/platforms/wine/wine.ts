@@ -20,7 +20,18 @@ export const FOR_WINDOWS = ['--os=win32', '--cpu=x64', '--force', '--ignore-scri
 const POLL_MS = 50
 const PREFIX_ATTEMPTS = 3
 
-type Options = RunOptions & { readonly cwd?: string }
+interface Options extends RunOptions {
+  readonly cwd?: string
+  /**
+   * Runs the process on the CPU of Wine's server. Unlike on Windows, every write to a socket waits for that server, and
+   * on a busy virtual machine, waking it on another CPU can take milliseconds.
+   */
+  readonly onServerCpu?: boolean
+}
+
+function firstAllowedCpu(): string {
+  return /^Cpus_allowed_list:\s*(\d+)/m.exec(readFileSync('/proc/self/status', 'utf8'))![1]!
+}
 
 export interface WindowsProcess {
   /** Both stdout and stderr. */
@@ -74,7 +85,7 @@ export class Wine {
 
   async install(): Promise<void> {
     // Without this delay, the server and Wine's services would exit and start again between two commands.
-    await this.#manage('wineserver', '-p30')
+    await this.#manage('taskset', '--cpu-list', firstAllowedCpu(), 'wineserver', '-p30')
     mkdirSync(this.#prefix.path('project'))
     const [staged] = await Promise.all([
       installProject(this.#prefix.path('project'), [...FOR_WINDOWS, `${NODE_PACKAGE}@${NODE_VERSION}`]),
@@ -138,7 +149,9 @@ export class Wine {
     const launch: Launch = { command, input, eventFile: this.windowsPath(eventFile), koffi }
     const launcher = this.windowsPath(builtPath('test/system/platforms/wine/main.ts'))
     const path = [nodeDir, join(modules, '.bin')].map((dir) => this.windowsPath(dir)).join(';')
-    const { child, output } = this.#spawn('wine', [join(nodeDir, 'node.exe'), launcher], {
+    const pinning = options.onServerCpu === true ? ['taskset', '--cpu-list', firstAllowedCpu()] : []
+    const [program, ...args] = [...pinning, 'wine', join(nodeDir, 'node.exe'), launcher]
+    const { child, output } = this.#spawn(program, args, {
       ...options,
       cwd,
       env: { ...env, WINEPATH: path, LAUNCH: JSON.stringify(launch) }
