@@ -1,14 +1,16 @@
 // Tests the alert rules with promtool, and checks that every alert has a test, a next step and a page in the manual.
 
 import { expect } from 'chai'
-import { readFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 
-import { parse } from 'yaml'
+import { parse, stringify } from 'yaml'
 
 import { anchors } from '../docs/markdown.ts'
 import { read } from '../docs/pages.ts'
 import { repoPath } from '../../support/paths.ts'
-import { ALERT_TESTS_FILE, alertRules } from './monitoring-files.ts'
+import { scratch } from '../../support/scratch.ts'
+import { ALERT_TESTS_FILE, alertGroups, alertRules } from './monitoring-files.ts'
 import { requirePrograms, run } from './programs.ts'
 
 interface RuleTest {
@@ -17,7 +19,16 @@ interface RuleTest {
   readonly promql_expr_test: readonly { readonly expr: string; readonly exp_samples: readonly { labels: string }[] }[]
 }
 
+/** Keeps every scalar as text, because `0x40` is a series of zeros, not a hexadecimal number. */
+const AS_TEXT = { schema: 'failsafe' }
+
+function readRuleTests(): { readonly tests: readonly RuleTest[] } {
+  return parse(readFileSync(ALERT_TESTS_FILE, 'utf8'), AS_TEXT) as { tests: RuleTest[] }
+}
+
 describe('the alert rules', () => {
+  const newDirectory = scratch('alerts')
+
   it('each have a next step and a link to a section of the manual', () => {
     for (const { alert, annotations, labels } of alertRules()) {
       expect(labels.severity, alert).to.be.oneOf(['warning', 'critical'])
@@ -28,7 +39,7 @@ describe('the alert rules', () => {
   })
 
   it('each have a test with a cluster for which they fire, and one for which they do not', () => {
-    const { tests } = parse(readFileSync(ALERT_TESTS_FILE, 'utf8')) as { tests: RuleTest[] }
+    const { tests } = readRuleTests()
     expect(tests.map(({ name }) => name)).to.deep.equal(alertRules().map(({ alert }) => alert))
     for (const { name, input_series: input, promql_expr_test: checks } of tests) {
       const { expr, exp_samples: firing } = checks[0]!
@@ -40,9 +51,21 @@ describe('the alert rules', () => {
     }
   })
 
-  it('pass their tests, and load with the example configuration', async function () {
+  // promtool evaluates every loaded rule in every test, so one run with all groups takes several times as long.
+  for (const group of alertGroups()) {
+    it(`of ${group.name} pass their tests`, async function () {
+      requirePrograms(this, 'promtool')
+      const file = readRuleTests()
+      const tests = file.tests.filter(({ name }) => group.rules.some(({ alert }) => alert === name))
+      const dir = newDirectory()
+      writeFileSync(join(dir, 'alerts.yaml'), stringify({ groups: [group] }))
+      writeFileSync(join(dir, 'alerts.test.yaml'), stringify({ ...file, tests }, AS_TEXT))
+      await run('promtool', ['test', 'rules', join(dir, 'alerts.test.yaml')])
+    })
+  }
+
+  it('load with the example configuration', async function () {
     requirePrograms(this, 'promtool')
-    await run('promtool', ['test', 'rules', ALERT_TESTS_FILE])
     const checked = await run('promtool', ['check', 'config', repoPath('deploy/prometheus/prometheus.yaml')])
     expect(checked).to.include(`${alertRules().length} rules found`)
   })

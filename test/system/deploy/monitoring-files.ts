@@ -17,9 +17,17 @@ export interface AlertRule {
   readonly annotations: Readonly<Record<'summary' | 'description' | 'next_step' | 'runbook', string>>
 }
 
+interface AlertGroup {
+  readonly name: string
+  readonly rules: readonly AlertRule[]
+}
+
+export function alertGroups(): readonly AlertGroup[] {
+  return (parse(readFileSync(ALERTS_FILE, 'utf8')) as { groups: AlertGroup[] }).groups
+}
+
 export function alertRules(): readonly AlertRule[] {
-  const { groups } = parse(readFileSync(ALERTS_FILE, 'utf8')) as { groups: { rules: AlertRule[] }[] }
-  return groups.flatMap(({ rules }) => rules)
+  return alertGroups().flatMap(({ rules }) => rules)
 }
 
 /** Returns the PromQL expressions of all panels, which still contain Grafana's variables. */
