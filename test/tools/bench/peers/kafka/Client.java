@@ -58,6 +58,7 @@ import org.apache.kafka.clients.consumer.*;
 import org.apache.kafka.clients.producer.*;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.serialization.*;
 import org.apache.kafka.tools.ProducerPerformance;
 
@@ -123,6 +124,9 @@ public class Client {
       case "delete" -> {
         try (var admin = Admin.create(Map.of("bootstrap.servers", args[1]))) {
           admin.deleteTopics(List.of(args[2])).all().get(30, TimeUnit.SECONDS);
+        } catch (ExecutionException e) {
+          // The client retries a deletion after a timeout, and the first attempt may have succeeded.
+          if (!(e.getCause() instanceof UnknownTopicOrPartitionException)) throw e;
         }
         System.out.println("{}");
       }
