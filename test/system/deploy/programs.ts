@@ -5,8 +5,9 @@ import { existsSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { promisify } from 'node:util'
 
-import { PROCESS_TIMEOUT_MS } from '../../support/timeouts.ts'
 import { skip } from '../interop/external-program.ts'
+
+const TIMEOUT_MS = 120_000
 
 export function pathOf(program: string): string | undefined {
   return (process.env['PATH'] ?? '')
@@ -25,7 +26,7 @@ export async function run(
   program: string,
   args: readonly string[],
   input = '',
-  timeoutMs = PROCESS_TIMEOUT_MS
+  timeoutMs = TIMEOUT_MS
 ): Promise<string> {
   const running = promisify(execFile)(program, args, { timeout: timeoutMs, killSignal: 'SIGKILL' })
   running.child.stdin!.on('error', () => {
